@@ -471,3 +471,6 @@ pub const ADMIN_BODY: usize = 16 * 1024;
 pub const ADMIN_ASKS: Duration = Duration::from_millis(900);
 /// How often recorded durations are drained.
 pub const METRICS_UPKEEP: Duration = Duration::from_secs(5);
+
+/// Default of `audit_days`: long enough for a post-mortem that begins late.
+pub const AUDIT_DAYS: u32 = 30;

@@ -45,6 +45,9 @@ pub(super) fn run(command: &ConfigCommand) -> Outcome {
     if matches!(command, ConfigCommand::Check { .. }) {
         warnings.extend(start::keys::check(&effective)?);
         warnings.extend(start::data::check(&effective)?);
+        let public = effective.public_certificate();
+        let unusable = public.and_then(|public| public.load(std::time::SystemTime::now()).err());
+        warnings.extend(unusable.map(|why| why.to_string()));
         service::check(&effective)?;
     }
     let mut err = std::io::stderr().lock();

@@ -81,7 +81,7 @@ impl Effective {
             given.map_or(Origin::Default, |given| given.origin.clone())
         };
         let node_id = settings.node.as_ref().map_or(&Origin::Default, |node| &node.origin);
-        let admin = self.admin.value.map_or("off".to_owned(), |address| address.to_string());
+        let address = |at: Option<SocketAddr>| at.map_or("off".to_owned(), |at| at.to_string());
         let log = &settings.log;
         row("node", self.own.node_id.to_string(), node_id);
         row("nodes", path(self.file.as_ref()), &origin(self.file.as_ref()));
@@ -90,7 +90,12 @@ impl Effective {
         row("keys", path(Some(&self.keys)), &self.keys.origin);
         let plain = &settings.insecure_plain;
         row("insecure_plain", plain.value.to_string(), &plain.origin);
-        row("admin", admin, &self.admin.origin);
+        row("admin", address(self.admin.value), &self.admin.origin);
+        row("irc", address(settings.irc.value), &settings.irc.origin);
+        row("hooks", address(settings.hooks.value), &settings.hooks.origin);
+        row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
+        row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
+        row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
         let links = &settings.links;
         let all = if links.value.is_empty() { "none".to_owned() } else { links.value.join(",") };
         row("links", all, &links.origin);
@@ -110,6 +115,13 @@ impl Effective {
             }
         }
         rows
+    }
+
+    /// The certificate for IRC and webhooks, not yet loaded.
+    #[must_use]
+    pub(super) fn public_certificate(&self) -> Option<tls::PublicCertificate> {
+        let (chain, key) = (self.settings.tls_cert.clone()?, self.settings.tls_key.clone()?);
+        Some(tls::PublicCertificate::new(chain.value, key.value))
     }
 
     /// All settings on one line, for the log.

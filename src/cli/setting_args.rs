@@ -45,6 +45,22 @@ pub struct SettingArgs {
     /// only]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("admin"))]
     pub admin: Option<String>,
+    /// Address for IRC clients, such as 0.0.0.0:6697 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("irc"))]
+    pub irc: Option<String>,
+    /// Address for webhooks, such as 0.0.0.0:7443 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("hooks"))]
+    pub hooks: Option<String>,
+    /// Certificate chain for IRC and webhooks, read again when it is renewed [default: the server's
+    /// own certificate; no TLS on loopback]
+    #[arg(long, value_name = "FILE")]
+    pub tls_cert: Option<String>,
+    /// Private key of --tls-cert
+    #[arg(long, value_name = "FILE")]
+    pub tls_key: Option<String>,
+    /// Number of days to keep the audit trail [default: 30]
+    #[arg(long, value_name = "DAYS", value_parser = checked("audit_days"))]
+    pub audit_days: Option<String>,
     /// Servers of other clusters to connect to if the network does not announce them, separated by
     /// commas
     #[arg(long, value_name = "HOST:PORT,…", value_parser = checked("links"))]
@@ -95,6 +111,11 @@ impl SettingArgs {
             ("keys", &self.keys),
             ("insecure_plain", &plain),
             ("admin", &self.admin),
+            ("irc", &self.irc),
+            ("hooks", &self.hooks),
+            ("tls_cert", &self.tls_cert),
+            ("tls_key", &self.tls_key),
+            ("audit_days", &self.audit_days),
             ("links", &self.links),
             ("trust_new_links", &trust_new),
             ("shutdown_grace", &self.shutdown_grace),

@@ -4,10 +4,11 @@
 use super::context::ServerContext;
 use crate::clock::now_ms;
 use crate::limits;
-use crate::tls::{Identity, KeysError};
+use crate::tls::{Identity, KeysError, PublicCertificate};
 use std::sync::Arc;
 use std::time::SystemTime;
 use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
 
 const DAY_MS: u64 = 24 * 3600 * 1000;
 /// The server warns from this many days before the certificate expires.
@@ -67,4 +68,30 @@ fn report(looked: Result<bool, KeysError>, identity: &Identity, failed: &mut Opt
             }
         }
     }
+}
+
+/// Loads the certificate for IRC and webhooks whenever its files change. Files that cannot be used
+/// do not stop the server: the cluster needs its vote.
+pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
+    let watch = async {
+        let mut failed = None;
+        loop {
+            let again = Arc::clone(&certificate);
+            let loaded = tokio::task::spawn_blocking(move || again.load(SystemTime::now())).await;
+            let loaded = match loaded {
+                Ok(loaded) => loaded.map_err(|why| why.to_string()),
+                Err(why) => Err(why.to_string()),
+            };
+            match &loaded {
+                Ok(true) => tracing::info!("a new certificate for IRC and webhooks is in use"),
+                Err(why) if failed.as_ref() != Some(why) => {
+                    tracing::error!(why, "check tls_cert and tls_key, which IRC and webhooks need");
+                }
+                _ => {}
+            }
+            failed = loaded.err();
+            sleep(limits::KEYS_POLL_INTERVAL).await;
+        }
+    };
+    stop.run_until_cancelled(watch).await;
 }

@@ -4,7 +4,7 @@ use crate::chat::ids::ClusterId;
 use crate::raft::types::{StartError, StopReason};
 use crate::raft::{Founders, NodeConfig};
 use crate::store::{Store, StoreError};
-use crate::tls::Identity;
+use crate::tls::{Identity, PublicCertificate};
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -37,6 +37,12 @@ pub struct ServerConfig {
     pub peer_listen: SocketAddr,
     /// HTTP address for probes, metrics and admin commands; `None`: disabled.
     pub admin_listen: Option<SocketAddr>,
+    pub irc_listen: Option<SocketAddr>,
+    pub hooks_listen: Option<SocketAddr>,
+    /// The operator's certificate for IRC and webhooks.
+    pub public_certificate: Option<Arc<PublicCertificate>>,
+    /// How long the audit trail is kept.
+    pub audit_days: u32,
     /// This server's keys; `None`: connections are neither encrypted nor authenticated.
     pub keys: Option<Arc<Identity>>,
     /// UDP port for discovery, by clients and between clusters; `None`: disabled.

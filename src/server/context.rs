@@ -1,6 +1,7 @@
 //! State that the tasks of a server share.
 
 use super::disk_full;
+use super::gateway::{GatewayAddress, Gateways};
 use super::hub::Hub;
 use super::login_limits::PendingLogins;
 use super::login_limits::passwords::{HashQueue, Throttle};
@@ -48,6 +49,7 @@ pub(crate) struct ServerContext {
     pub keys: Option<Arc<Identity>>,
     /// TLS for client connections, if enabled.
     pub tls: Option<tls::Server>,
+    pub gateways: Gateways<GatewayAddress>,
     /// The leader, its term and the number of live voters. Notified only when they change.
     pub cluster: watch::Receiver<ClusterState>,
     /// Whether this server sends its clients elsewhere.

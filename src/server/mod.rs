@@ -18,6 +18,7 @@ mod bind;
 mod certificate_renewal;
 mod context;
 mod disk_full;
+mod gateway;
 mod hub;
 mod listener;
 mod liveness;

@@ -6,6 +6,7 @@ use super::config::{ServeError, ServerConfig, StoreSpec};
 use super::context::{ServerContext, cluster_state};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links;
+use super::gateway::Gateways;
 use super::hub::Hub;
 use super::listener::{self, ClientListener};
 use super::liveness::{self, Liveness};
@@ -53,17 +54,17 @@ pub async fn run(
     // Cancellable: a database that another process holds, or that does not answer, is waited for.
     let Some(opened) = stop.run_until_cancelled(open(&config, false)).await else { return Ok(()) };
     let OpenedStore { store, fresh } = opened?;
-    let (door, at_admin) = match listeners(&config, &stop, &liveness).await {
+    let Sockets { clients, admin, gateways } = match listeners(&config, &stop, &liveness).await {
         Ok(Some(listeners)) => listeners,
         ended => {
             drop(store.close().await);
             return ended.map(|_| ());
         }
     };
-    let listener = ClientListener::new(door).with_tls(secured);
-    let (phase, desk) = watch::channel(admin::ServerPhase::default());
+    let listener = ClientListener::new(clients).with_tls(secured);
+    let (phase, phases) = watch::channel(admin::ServerPhase::default());
     let done = CancellationToken::new();
-    let admin = open_admin(&config, at_admin, desk, liveness.subscribe(), done.clone()).await;
+    let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone()).await;
     let ready = Some(ready);
     let (started, pause) = (Instant::now(), limits::REOPEN_MIN);
     let (responder, draining, refused) = (None, false, false);
@@ -71,6 +72,7 @@ pub async fn run(
         config,
         stop,
         listener,
+        gateways,
         phase,
         ready,
         liveness,
@@ -92,13 +94,18 @@ pub async fn run(
     ended
 }
 
-/// Opens the sockets for clients and, if configured, for HTTP. `None` if the server is stopped
-/// first.
+struct Sockets {
+    clients: TcpListener,
+    admin: Option<TcpListener>,
+    gateways: Gateways<ClientListener>,
+}
+
+/// Opens all configured sockets. `None` if the server is stopped first.
 async fn listeners(
     config: &ServerConfig,
     stop: &CancellationToken,
     liveness: &watch::Sender<Liveness>,
-) -> Result<Option<(TcpListener, Option<TcpListener>)>, ServeError> {
+) -> Result<Option<Sockets>, ServeError> {
     // The node opens its own socket on the peer address: this one only checks it and is closed at
     // once. The client socket comes last, because clients wait for an answer once connected.
     if bind("the other servers", config.peer_listen, stop, liveness).await?.is_none() {
@@ -111,8 +118,9 @@ async fn listeners(
             admin => admin,
         },
     };
+    let Some(gateways) = Gateways::open(config, stop, liveness).await? else { return Ok(None) };
     let clients = bind("clients", config.client_listen, stop, liveness).await?;
-    Ok(clients.map(|clients| (clients, admin)))
+    Ok(clients.map(|clients| Sockets { clients, admin, gateways }))
 }
 
 /// Serves probes, metrics and admin commands, if configured. The returned future resolves when all
@@ -149,6 +157,7 @@ struct Supervisor {
     config: ServerConfig,
     stop: CancellationToken,
     listener: ClientListener,
+    gateways: Gateways<ClientListener>,
     phase: watch::Sender<admin::ServerPhase>,
     /// Signalled once.
     ready: Option<oneshot::Sender<()>>,
@@ -216,7 +225,7 @@ impl Supervisor {
                 // Boxed, because it holds the whole opening of a database.
                 Box::pin(open(&self.config, true)).await
             };
-            let again = liveness::alive_during(&self.liveness, again);
+            let again = liveness::alive_during(&self.liveness, self.gateways.refuse_during(again));
             let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
             self.pause = (self.pause * 2).min(limits::REOPEN_MAX);
             match opened {
@@ -293,6 +302,7 @@ impl Supervisor {
             started: self.started,
             keys: self.config.keys.clone(),
             tls: self.listener.tls().cloned(),
+            gateways: Gateways::of(&self.config),
             disk_full: Default::default(),
             cluster,
             draining,
@@ -372,6 +382,9 @@ impl Supervisor {
         tasks.spawn(liveness::follow(Arc::clone(ctx), self.liveness.clone()));
         tasks.spawn(watchers::cluster(Arc::clone(ctx), cluster_now));
         tasks.spawn(certificate_renewal::run(Arc::clone(ctx)));
+        if let Some(certificate) = self.config.public_certificate.clone() {
+            tasks.spawn(certificate_renewal::follow_public(certificate, ctx.stop.clone()));
+        }
         tasks.spawn(watchers::disk(Arc::clone(ctx)));
         tasks.spawn(watchers::drained(Arc::clone(ctx), drained));
         let seek = DiscoveryConfig {

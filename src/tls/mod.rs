@@ -21,6 +21,7 @@ mod hint;
 mod identity;
 mod origin;
 mod peer;
+mod public;
 mod server;
 mod stream;
 #[cfg(test)]
@@ -35,6 +36,7 @@ pub use hint::{Hint, SIGNATURE_BYTES};
 pub use identity::{Identity, NodeKeys, Validity};
 pub use origin::Origin;
 pub use peer::Peers;
+pub use public::PublicCertificate;
 pub use server::Server;
 pub use stream::{Proof, ReadHalf, Stream, WriteHalf};
 

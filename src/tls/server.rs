@@ -3,7 +3,9 @@
 use super::handshakes::Handshakes;
 use super::{Identity, PROVIDER, Stream};
 use rustls::ServerConfig;
-use rustls::server::NoServerSessionStorage;
+use rustls::crypto::CryptoProvider;
+use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
+use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
 use rustls::version::TLS13;
 use std::io;
 use std::sync::Arc;
@@ -22,11 +24,25 @@ impl Server {
     /// # Errors
     /// TLS cannot be set up, or no thread can be started.
     pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
-        let mut config = ServerConfig::builder_with_provider(PROVIDER.clone())
+        Self::with(PROVIDER.clone(), Arc::clone(identity) as Arc<_>)
+    }
+
+    /// For other programs than rustchat, which may lack X25519.
+    pub(crate) fn public(certificate: Arc<dyn ResolvesServerCert>) -> io::Result<Self> {
+        let kx_groups = vec![X25519, SECP256R1, SECP384R1];
+        let provider = CryptoProvider { kx_groups, ..CryptoProvider::clone(&PROVIDER) };
+        Self::with(Arc::new(provider), certificate)
+    }
+
+    fn with(
+        provider: Arc<CryptoProvider>,
+        certificate: Arc<dyn ResolvesServerCert>,
+    ) -> io::Result<Self> {
+        let mut config = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
             .map_err(io::Error::other)?
             .with_no_client_auth()
-            .with_cert_resolver(Arc::clone(identity) as Arc<_>);
+            .with_cert_resolver(certificate);
         plain_sessions(&mut config);
         let acceptor = TlsAcceptor::from(Arc::new(config));
         Ok(Self { acceptor, handshakes: Handshakes::start()? })

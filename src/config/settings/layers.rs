@@ -21,7 +21,7 @@ pub(in crate::config) enum Kind {
 }
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 16] = [
+const TABLE: [(&str, Kind); 21] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -30,6 +30,11 @@ const TABLE: [(&str, Kind); 16] = [
     ("keys", Kind::Text),
     ("insecure_plain", Kind::Switch),
     ("admin", Kind::Text),
+    ("irc", Kind::Text),
+    ("hooks", Kind::Text),
+    ("tls_cert", Kind::Text),
+    ("tls_key", Kind::Text),
+    ("audit_days", Kind::Number),
     ("links", Kind::List),
     ("trust_new_links", Kind::Switch),
     ("shutdown_grace", Kind::Amount),

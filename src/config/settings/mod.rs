@@ -130,6 +130,15 @@ pub struct Settings {
     pub insecure_plain: Given<bool>,
     /// Address for probes and metrics; `Some` with the value `None` turns it off.
     pub admin: Option<Given<Option<SocketAddr>>>,
+    /// Address for IRC clients; `None` turns it off.
+    pub irc: Given<Option<SocketAddr>>,
+    /// Address for webhooks; `None` turns it off.
+    pub hooks: Given<Option<SocketAddr>>,
+    /// Certificate chain for IRC and webhooks. It is set together with `tls_key`.
+    pub tls_cert: Option<Given<PathBuf>>,
+    pub tls_key: Option<Given<PathBuf>>,
+    /// Number of days to keep the audit trail, 1 to 3650.
+    pub audit_days: Given<u32>,
     /// Servers of other clusters, as `host:port`; at most [`limits::LINKS`].
     pub links: Given<Vec<String>>,
     /// Trust other clusters at first contact.
@@ -181,6 +190,7 @@ impl Sources {
     pub fn load(&self) -> Result<Settings, Vec<ConfigError>> {
         let mut layers = Layers::gather(self);
         let settings = read(&mut layers, self);
+        check_gateways(&mut layers, &settings);
         let mut wrong = layers.wrong;
         if wrong.is_empty() {
             return Ok(settings);
@@ -204,6 +214,13 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
             .take("insecure_plain", switch)
             .unwrap_or_else(|| Given::default_of(false)),
         admin: layers.take("admin", admin),
+        irc: layers.take("irc", irc).unwrap_or_else(|| Given::default_of(None)),
+        hooks: layers.take("hooks", hooks).unwrap_or_else(|| Given::default_of(None)),
+        tls_cert: layers.path("tls_cert"),
+        tls_key: layers.path("tls_key"),
+        audit_days: layers
+            .take("audit_days", days)
+            .unwrap_or_else(|| Given::default_of(limits::AUDIT_DAYS)),
         links: layers.take("links", links).unwrap_or_else(|| Given::default_of(Vec::new())),
         trust_new_links: layers
             .take("trust_new_links", switch)
@@ -221,10 +238,29 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
                 .unwrap_or_else(|| Given::default_of(LogFormat::Auto)),
             dir: layers.path("log.dir"),
             keep: layers
-                .take("log.keep", keep)
+                .take("log.keep", days)
                 .unwrap_or_else(|| Given::default_of(limits::LOG_FILES)),
         },
         warnings: layers.slips(sources),
+    }
+}
+
+/// Checks the settings of IRC and webhooks against each other.
+fn check_gateways(layers: &mut Layers, settings: &Settings) {
+    for (key, other) in [("tls_cert", "tls_key"), ("tls_key", "tls_cert")] {
+        if layers.rank(key).is_some() && layers.rank(other).is_none() {
+            layers.complain(key, &format!("{key:?} is set without {other:?}; set both"));
+        }
+    }
+    let no_certificate = settings.insecure_plain.value && settings.tls_cert.is_none();
+    for (key, address) in [("irc", settings.irc.value), ("hooks", settings.hooks.value)] {
+        if no_certificate && address.is_some_and(|address| !address.ip().is_loopback()) {
+            let text = "works without TLS only on loopback; set tls_cert and tls_key";
+            layers.complain(key, &format!("{key:?} {text}"));
+        }
+    }
+    if settings.irc.value.is_some() && settings.irc.value == settings.hooks.value {
+        layers.complain("hooks", "\"irc\" and \"hooks\" have the same address; change one port");
     }
 }
 
@@ -273,8 +309,8 @@ fn node_id(text: &str) -> Result<u32, String> {
     })
 }
 
-fn keep(text: &str) -> Result<usize, String> {
-    let days = text.parse().ok().filter(|days| (1..=3650).contains(days));
+fn days<T: From<u16>>(text: &str) -> Result<T, String> {
+    let days = text.parse::<u16>().ok().filter(|days| (1..=3650).contains(days)).map(T::from);
     days.ok_or_else(|| format!("{text:?} is not a number of days; write 1 to 3650"))
 }
 
@@ -287,12 +323,22 @@ pub(crate) fn switch(text: &str) -> Result<bool, String> {
 }
 
 fn admin(text: &str) -> Result<Option<SocketAddr>, String> {
+    listener(text, "127.0.0.1:7301")
+}
+
+fn irc(text: &str) -> Result<Option<SocketAddr>, String> {
+    listener(text, "0.0.0.0:6697")
+}
+
+fn hooks(text: &str) -> Result<Option<SocketAddr>, String> {
+    listener(text, "0.0.0.0:7443")
+}
+
+fn listener(text: &str, example: &str) -> Result<Option<SocketAddr>, String> {
     match text {
         "off" => Ok(None),
         _ => text.parse().map(Some).map_err(|_| {
-            format!(
-                "{text:?} is not an address; write \"127.0.0.1:7301\", or \"off\" for no listener"
-            )
+            format!("{text:?} is not an address; write {example:?}, or \"off\" for no listener")
         }),
     }
 }
@@ -333,7 +379,9 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "snapshot_log_bytes" => units::size(text).map(drop),
         "log.level" => level::check(text),
         "log.format" => format(text).map(drop),
-        "log.keep" => keep(text).map(drop),
+        "log.keep" | "audit_days" => days::<u16>(text).map(drop),
+        "irc" => irc(text).map(drop),
+        "hooks" => hooks(text).map(drop),
         _ => Ok(()),
     }
 }

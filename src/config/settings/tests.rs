@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 16] = [
+const VALUES: [(&str, [&str; 3]); 21] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -31,6 +31,11 @@ const VALUES: [(&str, [&str; 3]); 16] = [
     ("keys", ["\"/a\"", "/b", "/c"]),
     ("insecure_plain", ["true", "false", "true"]),
     ("admin", ["\"127.0.0.1:1\"", "127.0.0.1:2", "off"]),
+    ("irc", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
+    ("hooks", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
+    ("tls_cert", ["", "", ""]),
+    ("tls_key", ["", "", ""]),
+    ("audit_days", ["1", "2", "3"]),
     ("links", ["[\"a:1\", \"b.c:2\"]", "b:2", "c:3,d:4"]),
     ("trust_new_links", ["true", "false", "true"]),
     ("shutdown_grace", ["\"1s\"", "2m", "3h"]),
@@ -48,6 +53,7 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
     let path = |given: &Option<Given<PathBuf>>| {
         of(given.as_ref().unwrap(), |path| path.display().to_string())
     };
+    let address = |at: Option<SocketAddr>| at.map_or("off".to_owned(), |at| at.to_string());
     match key {
         "node" => of(settings.node.as_ref().unwrap(), |n| n.to_string()),
         "nodes" => path(&settings.nodes),
@@ -58,9 +64,10 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         }),
         "keys" => path(&settings.keys),
         "insecure_plain" => of(&settings.insecure_plain, |on| on.to_string()),
-        "admin" => of(settings.admin.as_ref().unwrap(), |address| {
-            address.map_or("off".to_owned(), |address| address.to_string())
-        }),
+        "admin" => of(settings.admin.as_ref().unwrap(), address),
+        "irc" => of(&settings.irc, address),
+        "hooks" => of(&settings.hooks, address),
+        "audit_days" => of(&settings.audit_days, |days| days.to_string()),
         "links" => of(&settings.links, |links| links.join(",")),
         "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
         "shutdown_grace" => of(&settings.shutdown_grace, units::show_duration),
@@ -184,4 +191,15 @@ fn a_log_level_is_a_level_or_filters() {
     for bad in ["", "debgu", "rustchat", "=debug", "rustchat=verbose", "[x]=info", "info,"] {
         assert!(check("log.level", bad).is_err(), "{bad}");
     }
+}
+
+#[test]
+fn gateways_beyond_loopback_need_a_certificate_with_its_key() {
+    let (plain, irc) = (("RUSTCHAT_INSECURE_PLAIN", "1"), ("RUSTCHAT_IRC", "0.0.0.0:6697"));
+    let (chain, key) = (("RUSTCHAT_TLS_CERT", "/c"), ("RUSTCHAT_TLS_KEY", "/k"));
+    assert!(complaints(&sources(None, &[plain, irc]))[0].contains("only on loopback"));
+    assert!(complaints(&sources(None, &[chain]))[0].contains("without \"tls_key\""));
+    sources(None, &[plain, ("RUSTCHAT_IRC", "127.0.0.1:6667")]).load().unwrap();
+    let settings = sources(None, &[plain, irc, chain, key]).load().unwrap();
+    assert_eq!(settings.tls_key.unwrap().value, Path::new("/k"));
 }

@@ -1,0 +1,110 @@
+//! The operator's own certificate, for programs that know nothing of the cluster's authority: IRC
+//! clients and senders of webhooks.
+
+use super::identity::times;
+use super::{KeysError, PROVIDER, date, file};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::SystemTime;
+
+/// A certificate chain and its key in PEM files, which another program renews. Handshakes fail
+/// until they have been loaded.
+#[derive(Debug)]
+pub struct PublicCertificate {
+    chain_file: PathBuf,
+    key_file: PathBuf,
+    current: RwLock<Option<Arc<CertifiedKey>>>,
+}
+
+impl PublicCertificate {
+    #[must_use]
+    pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
+        Self { chain_file, key_file, current: RwLock::new(None) }
+    }
+
+    fn current(&self) -> Option<Arc<CertifiedKey>> {
+        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Reads the files. Returns whether they have a new certificate.
+    ///
+    /// # Errors
+    /// What is wrong with them. A certificate that is not valid at `now` is an error, too. It is
+    /// used only if there is no other, since clients may have pinned it.
+    pub fn load(&self, now: SystemTime) -> Result<bool, KeysError> {
+        let (read, current) = (self.read()?, self.current());
+        let (from, until) = (read.cert.first().and_then(times))
+            .ok_or_else(|| bad(&self.chain_file, "the certificate is damaged"))?;
+        let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
+        let valid = (from..=until).contains(&now);
+        let new = current.is_none_or(|current| valid && current.cert != read.cert);
+        if new {
+            *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(read));
+        }
+        if valid {
+            return Ok(new);
+        }
+        let why = format!("it is valid from {} until {}: renew it", date(from), date(until));
+        Err(bad(&self.chain_file, &why))
+    }
+
+    fn read(&self) -> Result<CertifiedKey, KeysError> {
+        let text = file::read(&self.chain_file)?;
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
+        let chain = (chain.ok().filter(|chain| !chain.is_empty()))
+            .ok_or_else(|| bad(&self.chain_file, "it must hold certificates in PEM format"))?;
+        let key = PrivateKeyDer::from_pem_slice(file::read(&self.key_file)?.as_bytes())
+            .map_err(|_| bad(&self.key_file, "it must hold an unencrypted key in PEM format"))?;
+        CertifiedKey::from_der(chain, key, &PROVIDER).map_err(|error| {
+            let why = format!("it cannot be used with {}: {error}", self.chain_file.display());
+            bad(&self.key_file, &why)
+        })
+    }
+}
+
+fn bad(file: &Path, why: &str) -> KeysError {
+    KeysError::Bad { file: file.to_path_buf(), why: why.to_owned() }
+}
+
+impl ResolvesServerCert for PublicCertificate {
+    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        self.current()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rcgen::{CertificateParams, KeyPair, date_time_ymd};
+
+    /// A certificate that expires in this year, and its key.
+    fn issue(year: i32) -> (String, String) {
+        let key = KeyPair::generate().unwrap();
+        let mut params = CertificateParams::new(["chat.example".to_owned()]).unwrap();
+        params.not_after = date_time_ymd(year, 1, 1);
+        (params.self_signed(&key).unwrap().pem(), key.serialize_pem())
+    }
+
+    #[test]
+    fn only_a_valid_certificate_with_its_key_replaces_another() {
+        let dir = tempfile::tempdir().unwrap();
+        let public = PublicCertificate::new(dir.path().join("crt"), dir.path().join("key"));
+        assert!(matches!(public.load(SystemTime::now()), Err(KeysError::Missing(_))));
+        let load = |chain: &str, key: &str| {
+            std::fs::write(&public.chain_file, chain).unwrap();
+            std::fs::write(&public.key_file, key).unwrap();
+            public.load(SystemTime::now()).ok()
+        };
+        let (first, second, expired) = (issue(3000), issue(3001), issue(2001));
+        assert_eq!(load(&first.0, &first.1), Some(true));
+        assert_eq!(load(&second.0, &first.1), None, "half renewed");
+        assert_eq!(load(&expired.0, &expired.1), None);
+        assert_eq!(load("", ""), None);
+        assert_eq!(load(&first.0, &first.1), Some(false), "it stayed in use");
+        assert_eq!(load(&second.0, &second.1), Some(true));
+    }
+}
