@@ -43,6 +43,7 @@ mod full_disk;
 mod guests;
 mod hostile;
 mod keys;
+mod library;
 mod links;
 mod links_hostile;
 mod links_map;

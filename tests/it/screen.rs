@@ -295,3 +295,44 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     screen.wait_for(SOON, "alice  from the editor");
     quit(screen);
 }
+
+#[test]
+fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
+    let mut cluster = Cluster::start(3);
+    cluster.healthy();
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    alice.register();
+    bob.send("alice", &["which disk is full?", "no hurry"]);
+    let mut screen = alice.screen();
+    screen.wait_for(SOON, "2 unread");
+    screen.keys("\t");
+    screen.wait_for(SOON, "bob  no hurry");
+    screen.keys("\x1b[200~sda1 100%\nsdb1 12%\x1b[201~");
+    screen.wait_for(SOON, "sdb1 12%");
+    screen.resize(120, 40);
+    screen.wait_for(SOON, &"─".repeat(85));
+    let leader = cluster.leader();
+    cluster.kill(leader.seat);
+    screen.keys("\r");
+    screen.wait_for(SOON, "✓  alice  sda1 100%");
+    screen.keys("\x13disk from:bob\r");
+    screen.wait_for(SOON, "─ 1 found ─");
+    screen.keys("\r");
+    screen.wait_for(SOON, "bob  no hurry");
+    screen.keys("/reply 2 the first one\r");
+    screen.wait_for(SOON, "> bob: ");
+    let heard = bob.tail().wait_for(2, SOON);
+    let texts: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    assert_eq!(texts, ["sda1 100%\nsdb1 12%", "the first one"]);
+    quit(screen);
+
+    bob.send("alice", &["thanks"]);
+    let mut screen = alice.screen();
+    screen.wait_for(SOON, "1 unread");
+    screen.keys("\t");
+    for text in ["bob  thanks", "the first one", "sdb1 12%"] {
+        screen.wait_for(SOON, text);
+        assert_eq!(screen.text().matches(text).count(), 1, "{}", screen.text());
+    }
+    quit(screen);
+}

@@ -93,13 +93,13 @@ impl Proxies {
             for (port, between_servers) in [(peer, true), (client, false)] {
                 let listener = TcpListener::bind((place.front(node_id), port)).unwrap();
                 listener.set_nonblocking(true).unwrap();
-                let door = Door {
+                let acceptor = Acceptor {
                     shared: Arc::clone(&shared),
                     seat: node_id,
                     target: (place.host(node_id), port).into(),
                     between_servers,
                 };
-                std::thread::spawn(move || door.keep(&listener));
+                std::thread::spawn(move || acceptor.keep(&listener));
             }
         }
         Self { shared }
@@ -181,14 +181,14 @@ impl Drop for Proxies {
 }
 
 /// A listening socket of the proxy.
-struct Door {
+struct Acceptor {
     shared: Arc<Shared>,
     seat: u32,
     target: SocketAddr,
     between_servers: bool,
 }
 
-impl Door {
+impl Acceptor {
     fn keep(&self, listener: &TcpListener) {
         while !self.shared.ended.load(Ordering::Relaxed) {
             match listener.accept() {
