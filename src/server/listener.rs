@@ -76,8 +76,58 @@ impl ClientListener {
     }
 }
 
-/// Accepts clients until the server stops.
+/// What the clients of a listener speak.
+pub(super) trait Protocol: Clone + Send + Sync + 'static {
+    /// Serves a client until it disconnects or the server stops.
+    fn serve(
+        self,
+        ctx: Arc<ServerContext>,
+        stream: Stream,
+        peer: SocketAddr,
+        permits: Permits,
+    ) -> impl Future<Output = ()> + Send;
+
+    /// Tells a client that there is no room for it, then waits for it to close: closing with its
+    /// first bytes unread would reset the connection and lose the answer.
+    fn reject(stream: Stream) -> impl Future<Output = Result<(), ConnError>> + Send;
+}
+
+/// The protocol of rustchat's own clients.
+#[derive(Clone)]
+struct Native;
+
+impl Protocol for Native {
+    fn serve(
+        self,
+        ctx: Arc<ServerContext>,
+        stream: Stream,
+        peer: SocketAddr,
+        permits: Permits,
+    ) -> impl Future<Output = ()> + Send {
+        task::serve(ctx, stream, peer, permits)
+    }
+
+    async fn reject(stream: Stream) -> Result<(), ConnError> {
+        let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        writer.push(&encode_server(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
+        writer.finish().await?;
+        while reader.next().await?.is_some() {}
+        Ok(())
+    }
+}
+
+/// Accepts rustchat's own clients until the server stops.
 pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, tasks: TaskTracker) {
+    accept_for(Native, ctx, listener, tasks).await;
+}
+
+/// Accepts the clients of a protocol until the server stops.
+pub(super) async fn accept_for<P: Protocol>(
+    protocol: P,
+    ctx: Arc<ServerContext>,
+    listener: ClientListener,
+    tasks: TaskTracker,
+) {
     let sessions = Arc::new(Semaphore::new(limits::SESSIONS));
     let turned_away = Arc::new(Semaphore::new(limits::REJECTED_CONNECTIONS));
     let pending_logins = ctx.pending_logins.clone();
@@ -89,11 +139,11 @@ pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, ta
             (Some(session), Some(permit)) => {
                 let permits = Permits { _session: session, before_login: Some(permit) };
                 let (ctx, listener) = (Arc::clone(&ctx), listener.clone());
-                tasks.spawn(async move { serve(ctx, listener, stream, peer, permits).await });
+                tasks.spawn(serve(protocol.clone(), ctx, listener, stream, peer, permits));
             }
             _ => {
                 if let Ok(place) = Arc::clone(&turned_away).try_acquire_owned() {
-                    tasks.spawn(reject(listener.clone(), stream, place));
+                    tasks.spawn(reject::<P>(listener.clone(), stream, place));
                 }
             }
         }
@@ -102,6 +152,7 @@ pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, ta
 
 /// Performs the TLS handshake, then serves the client.
 async fn serve(
+    protocol: impl Protocol,
     ctx: Arc<ServerContext>,
     listener: ClientListener,
     stream: TcpStream,
@@ -114,24 +165,19 @@ async fn serve(
     let secured = Box::pin(permit.run(listener.handshake(stream)));
     let secured = ctx.stop.run_until_cancelled(secured).await;
     match secured {
-        Some(Ok(Ok(stream))) => task::serve(ctx, stream, peer, permits).await,
+        Some(Ok(Ok(stream))) => protocol.serve(ctx, stream, peer, permits).await,
         Some(Ok(Err(error))) => tracing::debug!(%peer, %error, "a client's TLS handshake failed"),
         Some(Err(out)) => tracing::debug!(%peer, ?out, "disconnected client before login"),
         None => {}
     }
 }
 
-/// Sends `Busy`, then waits for the client to close: closing with its hello unread would reset the
-/// connection and lose the answer.
-async fn reject(listener: ClientListener, stream: TcpStream, place: OwnedSemaphorePermit) {
-    let told = async {
-        let stream = listener.handshake(stream).await?;
-        let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
-        writer.push(&encode_server(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
-        writer.finish().await?;
-        while reader.next().await?.is_some() {}
-        Ok::<(), ConnError>(())
-    };
+async fn reject<P: Protocol>(
+    listener: ClientListener,
+    stream: TcpStream,
+    place: OwnedSemaphorePermit,
+) {
+    let told = async { P::reject(listener.handshake(stream).await?).await };
     let told = timeout(CLOSE_TIMEOUT, told).await;
     tracing::debug!(?told, "too many connections: a client must retry");
     drop(place);

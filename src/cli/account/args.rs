@@ -1,7 +1,7 @@
-//! Arguments of `devices`, `logout` and `passwd`.
+//! Arguments of `devices`, `irc`, `logout` and `passwd`.
 
 use crate::cli::args::ConnectArgs;
-use clap::Args;
+use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Args)]
@@ -42,4 +42,38 @@ pub struct PasswdArgs {
     /// Keep your other devices logged in
     #[arg(long)]
     pub keep_devices: bool,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum IrcCommand {
+    /// Create a token for one IRC client, and print the settings for common clients
+    Add {
+        /// A name for the client, such as `phone`
+        name: String,
+        /// Do not send this client what it has missed; for relays and scripts
+        #[arg(long)]
+        no_replay: bool,
+        #[command(flatten)]
+        args: IrcArgs,
+    },
+    /// List your tokens
+    List(IrcArgs),
+    /// Revoke a token, and disconnect its client
+    Revoke {
+        /// The name from `rustchat irc add`
+        name: String,
+        #[command(flatten)]
+        args: IrcArgs,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+#[command(mut_arg("register", |arg| arg.hide(true)))]
+#[command(mut_arg("invite", |arg| arg.hide(true)))]
+pub struct IrcArgs {
+    #[command(flatten)]
+    pub connect: ConnectArgs,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
 }

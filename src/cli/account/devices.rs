@@ -56,7 +56,7 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
     }
 }
 
-fn short(device: &DeviceInfo) -> String {
+pub(super) fn short(device: &DeviceInfo) -> String {
     device.id.to_string().chars().take(SHORT).collect()
 }
 
@@ -81,7 +81,7 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
     Ok(End::Done)
 }
 
-fn row(device: &DeviceInfo) -> Value {
+pub(super) fn row(device: &DeviceInfo) -> Value {
     let at = |ms: u64| if ms == 0 { Value::Null } else { rfc3339(ms).into() };
     json!({
         "added": at(device.added_at_ms),
@@ -92,7 +92,7 @@ fn row(device: &DeviceInfo) -> Value {
     })
 }
 
-fn at(ms: u64) -> String {
+pub(super) fn at(ms: u64) -> String {
     if ms == 0 { "-".to_owned() } else { rfc3339(ms) }
 }
 

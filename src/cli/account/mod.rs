@@ -1,12 +1,15 @@
-//! Commands for a user's account: devices, logout and password.
+//! Commands for a user's account: devices, IRC tokens, logout and password.
 
 pub(super) mod args;
 
 mod devices;
+mod irc;
+mod irc_settings;
 mod logout;
 mod passwd;
 
 pub(super) use devices::devices;
+pub(super) use irc::irc;
 pub(super) use logout::logout;
 pub(super) use passwd::passwd;
 

@@ -185,6 +185,8 @@ fn work(queue: &JobQueue, hashing: &impl Hashing) {
             }
             Job::Verify { password, hash, answer } => {
                 if !answer.is_closed() {
+                    // The bot of a webhook has no password.
+                    let hash = hash.filter(|hash| !hash.is_empty());
                     let known = hash.is_some();
                     let hash = hash.unwrap_or_else(|| dummy.clone());
                     let begin = Instant::now();

@@ -1,31 +1,30 @@
 //! Drives one session: its socket, mailbox, queries and timers. The decisions are made in
 //! [`super`].
 
-use super::queries;
-use super::{Output, PeerKind, QueryResult, Session};
-use crate::chat::command::Command;
-use crate::chat::event::Outcome;
-use crate::chat::ids::{DeviceId, UserId};
+mod driver;
+
+pub(crate) use driver::Driver;
+
+use super::{Output, PeerKind, Session};
+use crate::chat::ids::UserId;
 use crate::chat::refusal::Refusal;
 use crate::federation::guest_access::distrusted;
 use crate::limits;
-use crate::raft::SubmitError;
-use crate::server::context::{ServerContext, cluster_state, lock};
+use crate::server::context::{ServerContext, cluster_state};
 use crate::server::federation::links::{self, RelayedDevice};
 use crate::server::federation::relay::{self, RelayedClient};
-use crate::server::hub::{Mailbox, SessionEvents};
+use crate::server::hub::SessionEvents;
 use crate::server::login_limits::{Eviction, LoginPermit};
-use crate::server::presence::{Receiver, VisibleSession};
+use crate::server::presence::Receiver;
 use crate::server::search::SearchOrder;
 use crate::store::disk::DiskRoom;
 use crate::tls::Stream;
+use crate::wire::client;
 use crate::wire::connection::{ConnError, Reader, Writer, frames};
 use crate::wire::message::{Challenge, ClientMsg, ServerMsg};
-use crate::wire::{client, log};
 use bytes::Bytes;
 use futures::FutureExt;
-use futures::future::BoxFuture;
-use futures::stream::{FuturesUnordered, StreamExt};
+use futures::stream::StreamExt;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -37,7 +36,7 @@ use tokio::time::{sleep_until, timeout};
 /// Frames or deliveries that are handled in a row before the socket is written again.
 const BATCH: usize = 16;
 /// Time for a disconnected client to take its last message.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 500;
 
@@ -51,19 +50,12 @@ pub(crate) struct Permits {
 
 struct SessionTask {
     ctx: Arc<ServerContext>,
-    peer: SocketAddr,
+    driver: Driver,
     session: Session,
     reader: Reader,
     writer: Writer,
-    mailbox: Mailbox,
-    /// Set at the login.
-    device: Option<DeviceId>,
-    /// Shows the user as online.
-    visible: Option<VisibleSession>,
-    queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
     /// The search that runs: its request number and the encoded messages that it returns.
     search: Option<(u32, mpsc::Receiver<Bytes>)>,
-    permits: Permits,
     closing: bool,
     held: usize,
     /// Set if the connection is not for chat: its purpose, and the challenge it must sign.
@@ -92,14 +84,18 @@ async fn serve_any(
     peer: SocketAddr,
     permits: Permits,
 ) -> Result<(), ConnError> {
-    let driver = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, None)?;
-    let Some(HandedOff { to, challenge, connection, mut permits }) = driver.run().await? else {
+    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, None)?;
+    let Some(HandedOff { to, challenge, connection, mut permits }) = task.run().await? else {
         return Ok(());
     };
     let Some(permit) = permits.before_login.take() else { return Ok(()) };
     match to {
         // Boxed: few clients need it, and it would enlarge the task of every other one.
         PeerKind::Guest => Box::pin(relay::relay(&ctx, connection, challenge, permit)).await,
+        PeerKind::Operator => {
+            Box::pin(crate::server::admin::serve_remote(ctx, connection, challenge, peer, permit))
+                .await
+        }
         PeerKind::Cluster => {
             let served = links::serve(&ctx, connection, challenge, || drop(permit));
             match Box::pin(served).await? {
@@ -121,9 +117,9 @@ async fn serve_relayed(
     let Some(arrived) = relay::accept_relayed(&ctx, relayed, peer).await? else { return Ok(()) };
     let RelayedClient { stream, permit, slot } = arrived;
     let permits = Permits { before_login: Some(permit), ..permits };
-    let driver = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, Some(user))?;
+    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, Some(user))?;
     let served = tokio::select! {
-        served = driver.run() => served.map(drop),
+        served = task.run() => served.map(drop),
         () = distrusted(&*ctx, by) => Ok(()),
     };
     drop(slot);
@@ -154,10 +150,6 @@ impl SessionTask {
         let session = Session::new(ctx.current_setup(), cluster, rand::random(), now);
         Ok(Box::new(Self {
             session: session.relayed_for(carried),
-            mailbox: ctx.hub.attach(),
-            device: None,
-            visible: None,
-            queries: FuturesUnordered::new(),
             search: None,
             closing: false,
             held: 0,
@@ -165,11 +157,10 @@ impl SessionTask {
             heard: now,
             taken: now,
             unread: None,
+            driver: Driver::new(Arc::clone(&ctx), peer, "chat", permits),
             ctx,
-            peer,
             reader,
             writer,
-            permits,
         }))
     }
 
@@ -179,10 +170,10 @@ impl SessionTask {
         self.ctx.held.fetch_sub(self.held, Ordering::Relaxed);
         if let Some((to, challenge)) = self.handed_off.filter(|_| ended.is_ok()) {
             self.writer.flush_all().await?;
-            let Self { reader, writer, permits, .. } = *self;
+            let Self { reader, writer, driver: Driver { permits, .. }, .. } = *self;
             return Ok(Some(HandedOff { to, challenge, connection: (reader, writer), permits }));
         }
-        drop(self.permits.before_login.take());
+        drop(self.driver.permits.before_login.take());
         if ended.is_ok() && self.closing {
             drop(timeout(CLOSE_TIMEOUT, self.close()).await);
         }
@@ -203,19 +194,19 @@ impl SessionTask {
             self.note_reading(room);
             tokio::select! {
                 () = stop.cancelled() => self.session.on_shutdown(),
-                out = evicted(self.permits.before_login.as_ref()) => return self.evict(out),
+                out = evicted(self.driver.permits.before_login.as_ref()) => return self.evict(out),
                 frame = self.reader.next(), if room => match frame? {
                     Some(frame) => self.handle_frames(frame)?,
                     None => return Ok(()),
                 },
-                Some(answer) = self.queries.next(), if room && !self.queries.is_empty() => {
+                Some(answer) = self.driver.queries.next(), if room && !self.driver.queries.is_empty() => {
                     self.session.on_answer(answer, Instant::now());
                 }
                 found = next_found(&mut self.search), if room => match found {
                     Some(frame) => self.push_encoded(frame),
                     None => self.search = None,
                 },
-                delivery = self.mailbox.next(room) => {
+                delivery = self.driver.mailbox.next(room) => {
                     self.handle_events(delivery);
                 }
                 written = self.writer.flush_some(), if self.writer.pending() > 0 => {
@@ -286,17 +277,17 @@ impl SessionTask {
     }
 
     fn check_flags(&mut self) {
-        if self.mailbox.revoked() {
+        if self.driver.mailbox.revoked() {
             self.session.on_revoked();
         }
-        if self.mailbox.replaced() {
+        if self.driver.mailbox.replaced() {
             self.session.on_replaced();
         }
         let room = self.writer.pending() < limits::SESSION_OUT_BYTES;
-        if room && self.mailbox.take_behind() {
+        if room && self.driver.mailbox.take_behind() {
             self.session.on_behind(Instant::now());
         }
-        if room && let Some(news) = self.mailbox.take_presence() {
+        if room && let Some(news) = self.driver.mailbox.take_presence() {
             self.session.on_presence(news, Instant::now());
         }
     }
@@ -306,7 +297,7 @@ impl SessionTask {
         let mut next = first;
         for _ in 0..BATCH {
             let Some(delivery) = next else { return };
-            if self.mailbox.revoked() || self.mailbox.replaced() {
+            if self.driver.mailbox.revoked() || self.driver.mailbox.replaced() {
                 // Events after the end of this session are not for it.
                 return self.check_flags();
             }
@@ -315,7 +306,7 @@ impl SessionTask {
             if self.writer.pending() >= limits::SESSION_OUT_BYTES {
                 return;
             }
-            next = self.mailbox.try_next();
+            next = self.driver.mailbox.try_next();
         }
     }
 
@@ -346,7 +337,7 @@ impl SessionTask {
     /// The answer to messages for which there is no room, on disk or in memory.
     fn capacity_refusal(&self, message: &ClientMsg) -> Option<ServerMsg> {
         let ClientMsg::Send { runs, .. } = message else { return None };
-        if let Some(device) = self.device.filter(|_| !runs.is_empty())
+        if let Some(device) = self.driver.device.filter(|_| !runs.is_empty())
             && self.ctx.node.room() != DiskRoom::Enough
         {
             return Some(self.ctx.disk_full.answer(device, Instant::now()));
@@ -376,15 +367,6 @@ impl SessionTask {
         self.act();
     }
 
-    fn count(&self, message: &ServerMsg) {
-        if let ServerMsg::Ack(ack) = message {
-            let taken =
-                ack.outcomes.iter().filter(|run| matches!(run.outcome, Outcome::Committed { .. }));
-            let messages = taken.map(|run| u64::from(run.count)).sum();
-            self.ctx.counts.accepted.fetch_add(messages, Ordering::Relaxed);
-        }
-    }
-
     fn push(&mut self, message: &ServerMsg) {
         let payload = client::encode_server(message);
         if let ServerMsg::Presence(_) = message {
@@ -403,59 +385,22 @@ impl SessionTask {
 
     /// Executes the session's outputs.
     fn act(&mut self) {
-        let pushed = self.session.take_pushed();
-        if pushed > 0 {
-            self.ctx.counts.delivered.fetch_add(pushed, Ordering::Relaxed);
-        }
-        loop {
-            let outputs = self.session.outputs();
-            if outputs.is_empty() {
-                if let Some(permit) = &mut self.permits.before_login {
-                    permit.set_busy(!self.queries.is_empty());
+        for output in self.driver.execute(&mut self.session) {
+            match output {
+                Output::Send(message) => self.push(&message),
+                Output::Encoded(payload) => self.push_encoded(payload),
+                Output::FinishLogin { .. } => self.reader.set_limit(limits::FRAME_CLIENT),
+                Output::Search(order) => self.start_search(order),
+                Output::StopSearch(request) => {
+                    drop(self.search.take_if(|(running, _)| *running == request));
                 }
-                return;
-            }
-            let mut busy = false;
-            for output in outputs {
-                match output {
-                    Output::Send(message) => {
-                        self.count(&message);
-                        if let Some(permit) = &mut self.permits.before_login {
-                            permit.on_sent(&message);
-                        }
-                        self.push(&message);
-                    }
-                    Output::Encoded(payload) => self.push_encoded(payload),
-                    Output::Submit(command) => busy = self.submit(&command, busy),
-                    Output::Ask(query) => {
-                        let ctx = Arc::clone(&self.ctx);
-                        let answer = queries::answer(ctx, self.peer.ip(), query);
-                        self.queries.push(Box::pin(answer));
-                    }
-                    Output::BeginLogin(device) => self.mailbox.begin_login(device),
-                    Output::FinishLogin { user, device, epoch } => {
-                        self.mailbox.finish_login(user, device, epoch);
-                        self.device = Some(device);
-                        self.reader.set_limit(limits::FRAME_CLIENT);
-                        drop(self.permits.before_login.take());
-                    }
-                    Output::Marks(advances) => {
-                        lock(&self.ctx.marks.0).advance(&advances);
-                        self.ctx.marks.1.notify_one();
-                    }
-                    Output::Search(order) => self.start_search(order),
-                    Output::StopSearch(request) => {
-                        drop(self.search.take_if(|(running, _)| *running == request));
-                    }
-                    Output::WatchPresence(wanted) => self.mailbox.watch_presence(wanted),
-                    Output::Show(user, visible) => self.show(user, visible),
-                    Output::Writing(writer) => self.ctx.setup.presence.write(writer),
-                    Output::HandOff { to, challenge } => {
-                        self.handed_off = Some((to, challenge));
-                        self.closing = true;
-                    }
-                    Output::Close => self.closing = true,
+                Output::HandOff { to, challenge } => {
+                    self.handed_off = Some((to, challenge));
+                    self.closing = true;
                 }
+                Output::Close => self.closing = true,
+                // The driver has executed the others.
+                _ => {}
             }
         }
     }
@@ -470,41 +415,6 @@ impl SessionTask {
             None => {
                 let (refusal, text) = (Refusal::SearchBusy, String::new());
                 self.push(&ServerMsg::Refused { request, refusal, text });
-            }
-        }
-    }
-
-    /// Lets others see that the user is online, or not.
-    fn show(&mut self, user: UserId, visible: bool) {
-        if visible {
-            self.visible.get_or_insert_with(|| self.ctx.setup.presence.enter(user));
-        } else if let Some(visible) = self.visible.take() {
-            visible.hide();
-        }
-    }
-
-    /// Submits a command to Raft. Returns whether Raft is too busy: further sends are skipped then,
-    /// since they would only leave a gap.
-    fn submit(&mut self, command: &Command, busy: bool) -> bool {
-        if let Some(permit) = &mut self.permits.before_login {
-            permit.begin_login();
-        }
-        let messages = match command {
-            Command::Send(_) if busy => return true,
-            // The server took it before the disks were full; the client sends it again.
-            Command::Send(_) if self.ctx.node.room() != DiskRoom::Enough => {
-                self.session.on_submit_failed(command, SubmitError::Busy, Instant::now());
-                return true;
-            }
-            Command::Send(send) => send.bodies.len(),
-            _ => 1,
-        };
-        match self.ctx.node.submit(log::encode_command(command), messages) {
-            Ok(()) => busy,
-            Err(error) => {
-                self.session.on_submit_failed(command, error, Instant::now());
-                // Only a rejected send leaves a gap.
-                busy || (error == SubmitError::Busy && matches!(command, Command::Send(_)))
             }
         }
     }
@@ -527,7 +437,7 @@ async fn next_found(search: &mut Option<(u32, mpsc::Receiver<Bytes>)>) -> Option
 }
 
 /// Resolves when a client that has not logged in must be disconnected.
-async fn evicted(permit: Option<&LoginPermit>) -> Eviction {
+pub(crate) async fn evicted(permit: Option<&LoginPermit>) -> Eviction {
     match permit {
         Some(permit) => permit.evicted().await,
         None => std::future::pending().await,

@@ -160,6 +160,8 @@ fn answers(message: &ClientMsg, manner: Manner, own: SocketAddr) -> Vec<ServerMs
         ClientMsg::Resume { .. } => flow(),
         ClientMsg::Lookup { request, .. }
         | ClientMsg::Devices { request }
+        | ClientMsg::NewToken { request, .. }
+        | ClientMsg::IrcAccess { request }
         | ClientMsg::Revoke { request, .. }
         | ClientMsg::Certify { request }
         | ClientMsg::ChangeRoom { request, .. }

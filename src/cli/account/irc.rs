@@ -1,0 +1,98 @@
+//! `rustchat irc`: creates, lists and revokes the tokens of a user's IRC clients.
+
+use super::args::IrcCommand;
+use super::devices::{at, row, short};
+use super::irc_settings::Settings;
+use super::{log_in, print_line};
+use crate::chat::refusal::Refusal;
+use crate::chat::tokens::LABEL_BYTES;
+use crate::cli::connect::client_config;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::client::Client;
+use crate::irc::token::DeviceToken;
+use crate::wire::message::NewToken;
+use serde_json::{Value, json};
+
+/// A result for people, and for programs.
+type Printed = Result<(String, Value), Failure>;
+
+/// Exits with 64 for a name that is taken or unknown, and with 69 if the server has no IRC.
+pub(crate) async fn irc(command: &IrcCommand) -> Outcome {
+    let (IrcCommand::Add { args, .. } | IrcCommand::List(args) | IrcCommand::Revoke { args, .. }) =
+        command;
+    let config = client_config(&args.connect)?;
+    let user = config.account.name.clone();
+    let client = log_in(config, Some(&args.connect)).await?;
+    let result = match command {
+        IrcCommand::Add { name, no_replay, .. } => add(&client, &user, name, *no_replay).await,
+        IrcCommand::List(_) => list(&client).await,
+        IrcCommand::Revoke { name, .. } => revoke(&client, name).await,
+    };
+    client.close().await;
+    let (text, document) = result?;
+    print_line(&if args.json { format!("{document:#}") } else { text })?;
+    Ok(End::Done)
+}
+
+async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printed {
+    if !(1..=LABEL_BYTES).contains(&name.len()) || name.contains(char::is_control) {
+        return Err(Failure::usage(format!(
+            "{name:?} cannot be the name: {}",
+            Refusal::LabelInvalid
+        )));
+    }
+    let access = client.irc_access().await?;
+    if access.hosts.is_empty() {
+        let why = "this server has IRC turned off: an administrator can set irc = \"0.0.0.0:6697\" \
+                   in the settings of each server";
+        return Err(Failure::text(Kind::Unavailable, why));
+    }
+    if access.tokens.iter().any(|(_, label)| label == name) {
+        let why = format!("you have a token {name:?}: choose another name, or revoke it first");
+        return Err(Failure::usage(why));
+    }
+    let token = DeviceToken::new(rand::random(), rand::random());
+    let (device, token_hash) = (token.device, *blake3::hash(&token.secret).as_bytes());
+    client.add_token(NewToken { device, token_hash, label: name.to_owned(), no_replay }).await?;
+    let settings = Settings { access: &access, user, token: &token.text() };
+    let document = json!({
+        "device": device.to_string(),
+        "fingerprint": settings.fingerprint(""),
+        "hosts": access.hosts,
+        "name": name,
+        "port": access.port,
+        "schema": 1,
+        "tls": access.tls,
+        "token": settings.token,
+        "user": user,
+    });
+    let title = format!("The token for {name} is shown only now. Use it in one client only.");
+    Ok((format!("{title}\n\n{}", settings.text()), document))
+}
+
+async fn list(client: &Client) -> Printed {
+    let (mut tokens, devices) = (client.irc_access().await?.tokens, client.devices().await?);
+    tokens.sort_by(|a, b| a.1.cmp(&b.1));
+    let mut text = format!("{:<14}{:<26}{:<26}NAME", "DEVICE", "ADDED", "LAST LOGIN");
+    let mut rows = Vec::new();
+    for (id, name) in tokens {
+        let Some(device) = devices.iter().find(|device| device.id == id) else { continue };
+        let (added, seen) = (at(device.added_at_ms), at(device.seen_at_ms));
+        text += &format!("\n{:<14}{added:<26}{seen:<26}{name}", short(device));
+        let mut row = row(device);
+        row["name"] = name.into();
+        rows.push(row);
+    }
+    if rows.is_empty() {
+        text = "You have no tokens. `rustchat irc add NAME` creates one.".to_owned();
+    }
+    Ok((text, json!({ "schema": 1, "tokens": rows })))
+}
+
+async fn revoke(client: &Client, name: &str) -> Printed {
+    let tokens = client.irc_access().await?.tokens;
+    let unknown = || Failure::usage(format!("you have no token {name:?}: see `rustchat irc list`"));
+    let (device, _) = tokens.iter().find(|(_, label)| label == name).ok_or_else(unknown)?;
+    client.revoke(*device).await?;
+    Ok((format!("{name} is revoked"), json!({ "revoked": name, "schema": 1 })))
+}

@@ -1,0 +1,64 @@
+//! What the translator needs from the stored history.
+
+use crate::chat::ids::{ConversationId, MessageId};
+use crate::chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
+use crate::chat::note::Note;
+
+/// A read for the user who is logged in.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Query {
+    /// The last seq that each conversation had at this log index.
+    SeqsAt(u64),
+    /// The last seq that the conversation had at this time.
+    SeqAtTime(ConversationId, u64),
+    /// The message with this seq.
+    Message(ConversationId, u64),
+    /// The note about the user's invitation to a room, or about the end of their membership.
+    OwnNote(ConversationId),
+    History(Selection),
+}
+
+/// The result of a query: seqs or messages.
+#[derive(Debug, Default)]
+pub(crate) struct Answer {
+    pub seqs: Vec<(ConversationId, u64)>,
+    /// In order of seq, one for each message.
+    pub runs: Vec<Run>,
+}
+
+/// A place in a history.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Anchor {
+    Start,
+    End,
+    Message(MessageId),
+    /// Milliseconds of UNIX time.
+    Time(u64),
+}
+
+/// The messages that a `CHATHISTORY` command asks for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Selection {
+    pub conversation: ConversationId,
+    pub from: Anchor,
+    /// The messages between the anchors that are nearest to `from`; with `None`, those around it.
+    pub towards: Option<Anchor>,
+    pub limit: usize,
+    /// Includes joins, topics, modes and reactions.
+    pub events: bool,
+    pub deletions: bool,
+}
+
+impl Selection {
+    /// Whether the client is shown this body. Only those count, because clients take a short page
+    /// for the end of the history.
+    pub(crate) fn includes(&self, body: &Body) -> bool {
+        match body.kind {
+            KIND_DELETED => false,
+            KIND_DELETION => self.deletions,
+            KIND_REACTION => self.events,
+            KIND_NOTE => self.events && !matches!(Note::of(body), None | Some(Note::Invited(_))),
+            _ => true,
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Converts between IRC's texts and stored ones. Actions and notices are stored as ordinary texts
+//! with a prefix, so that every client shows them and searches find them.
+
+const ACTION: &str = "/me ";
+const NOTICE: &str = "[notice] ";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Style {
+    Plain,
+    Action,
+    Notice,
+}
+
+/// The style of a stored text, and the text without its prefix.
+pub(super) fn styled(text: &str) -> (Style, &str) {
+    let after = |prefix: &str| text.strip_prefix(prefix).filter(|rest| !rest.is_empty());
+    let action = after(ACTION).map(|rest| (Style::Action, rest));
+    action.or_else(|| Some((Style::Notice, after(NOTICE)?))).unwrap_or((Style::Plain, text))
+}
+
+/// The text to store, which may be empty; `None` for CTCP other than an action.
+pub(super) fn stored(text: &str, is_notice: bool) -> Option<String> {
+    let (prefix, text) = match text.strip_prefix('\x01') {
+        Some(_) if is_notice => return None,
+        Some(ctcp) => (ACTION, ctcp.strip_prefix("ACTION ")?),
+        None => (if is_notice { NOTICE } else { "" }, text),
+    };
+    let text = unformatted(text);
+    Some(if text.bytes().all(|byte| byte == b'\n') {
+        String::new()
+    } else {
+        [prefix, &text].concat()
+    })
+}
+
+/// Removes the codes for colors, bold and the like.
+pub(super) fn unformatted(text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        match c {
+            '\x03' => chars = after_colors(chars.as_str(), 10, 2).chars(),
+            '\x04' => chars = after_colors(chars.as_str(), 16, 6).chars(),
+            '\x01' | '\x02' | '\x0f' | '\x11' | '\x16' | '\x1d'..='\x1f' => {}
+            _ => plain.push(c),
+        }
+    }
+    plain
+}
+
+/// Skips `foreground` or `foreground,background`, each of at most `width` digits.
+fn after_colors(text: &str, radix: u32, width: usize) -> &str {
+    let digits = |text: &str| text.chars().take(width).take_while(|c| c.is_digit(radix)).count();
+    let rest = &text[digits(text)..];
+    match rest.strip_prefix(',') {
+        Some(second) if digits(text) > 0 && digits(second) > 0 => &second[digits(second)..],
+        _ => rest,
+    }
+}
+
+/// Cuts a line into at least one piece of at most `room` bytes, after a space where one is near.
+pub(super) fn pieces(line: &str, room: usize) -> impl Iterator<Item = &str> {
+    let mut rest = Some(line);
+    std::iter::from_fn(move || {
+        let text = rest.take()?;
+        if text.len() <= room {
+            return Some(text);
+        }
+        let end = text.floor_char_boundary(room).max(text.ceil_char_boundary(1));
+        let space = text[..end].rfind(' ').filter(|at| *at > room / 2);
+        let (piece, later) = text.split_at(space.map_or(end, |at| at + 1));
+        rest = Some(later);
+        Some(piece)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn formatting_is_removed_and_styles_come_back() {
+        assert_eq!(unformatted("\x02a\x0304,123\x03,5 \x034, \x04ff00aab\x0f"), "a3,5 , b");
+        let action = stored("\x01ACTION waves\x01", false).unwrap();
+        assert_eq!(styled(&action), (Style::Action, "waves"));
+        assert_eq!(styled(&stored("done", true).unwrap()), (Style::Notice, "done"));
+        assert_eq!(stored("\x01VERSION\x01", false), None);
+    }
+
+    proptest! {
+        #[test]
+        fn pieces_fit_and_lose_nothing(line in "[ab é😃]{0,200}", room in 4..50_usize) {
+            prop_assert!(pieces(&line, room).all(|piece| piece.len() <= room));
+            prop_assert_eq!(pieces(&line, room).collect::<String>(), line.as_str());
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! One IRC connection, sans-IO. The client's commands run one after the other, each as a list of
+//! steps. Everything that the client is to be told waits in one queue, which is written in order
+//! and only while the output buffer has room.
+
+mod changes;
+mod channels;
+mod commands;
+mod history;
+mod keepalive;
+mod login;
+mod markers;
+mod messages;
+mod modes;
+mod multiline;
+mod news;
+mod render;
+mod sends;
+mod steps;
+mod users;
+mod welcome;
+
+use super::capabilities::{Cap, Capabilities};
+use super::input::Input;
+use super::line::Line;
+use super::names;
+use super::output::Output;
+use super::query::{Answer, Query};
+use crate::chat::ids::{ConversationId, DeviceId, UserId};
+use crate::chat::refusal::Refusal;
+use crate::chat::state::State;
+use crate::limits;
+use crate::wire::message::{ClientMsg, ServerMsg};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Instant;
+
+/// What the translator may look at.
+#[derive(Clone, Copy)]
+pub(crate) struct View<'a> {
+    pub state: &'a State,
+    /// The log index of the state.
+    pub applied: u64,
+    pub is_online: &'a dyn Fn(UserId) -> bool,
+    pub now: Instant,
+    /// Milliseconds of UNIX time.
+    pub now_ms: u64,
+}
+
+/// An action for the driver. Actions must be executed in order.
+#[derive(Debug)]
+pub(crate) enum Action {
+    /// Replace the session with a new one: a session belongs to one device, and each attempt to
+    /// log in may name another.
+    NewSession,
+    /// Pass this message to the session.
+    Send(ClientMsg),
+    /// Answer this query with [`Translator::on_answer`].
+    Read(UserId, Query),
+    /// Replicate that the device has all messages up to this log index.
+    Replayed(DeviceId, u64),
+    /// Replicate that the user has read up to this time.
+    ReadTime(UserId, ConversationId, u64),
+}
+
+/// The error is the line that tells the client why.
+type Refusable<T = ()> = Result<T, Line>;
+
+/// The one query that can be open.
+enum Reading {
+    Idle,
+    Asked,
+    Answered(Answer),
+}
+
+pub(crate) struct Translator {
+    server: Arc<str>,
+    input: Input,
+    out: Output,
+    actions: Vec<Action>,
+    caps: Capabilities,
+    /// `*` at first. After the login it is the user's name, in the case that the client chose.
+    nick: String,
+    /// `None` once the client is welcomed.
+    login: Option<Box<login::Login>>,
+    user: UserId,
+    device: DeviceId,
+    /// What is left to do for the current command; `None` between commands.
+    steps: Option<VecDeque<steps::Step>>,
+    waiting: Option<steps::Waiting>,
+    news: VecDeque<news::News>,
+    reading: Reading,
+    rooms: BTreeMap<ConversationId, channels::Channel>,
+    /// The read times that the client knows.
+    read_times: BTreeMap<ConversationId, u64>,
+    sends: sends::SendWindow,
+    multiline: Option<Box<multiline::Multiline>>,
+    keepalive: keepalive::Keepalive,
+    /// The client sends nothing more.
+    input_ended: bool,
+    /// The last line is written.
+    closed: bool,
+}
+
+impl Translator {
+    /// `random` names the device of a user who registers.
+    pub(crate) fn new(server: Arc<str>, random: [u8; 16], now: Instant) -> Self {
+        Self {
+            out: Output::new(Arc::clone(&server)),
+            server,
+            input: Input::default(),
+            actions: Vec::new(),
+            caps: Capabilities::default(),
+            nick: "*".to_owned(),
+            login: Some(Box::new(login::Login::new(DeviceId(random)))),
+            user: UserId::default(),
+            device: DeviceId::default(),
+            steps: None,
+            waiting: None,
+            news: VecDeque::new(),
+            reading: Reading::Idle,
+            rooms: BTreeMap::new(),
+            read_times: BTreeMap::new(),
+            sends: sends::SendWindow::default(),
+            multiline: None,
+            keepalive: keepalive::Keepalive::new(now),
+            input_ended: false,
+            closed: false,
+        }
+    }
+
+    /// Whether to read from the client. One that sends too fast is slowed down, not disconnected.
+    pub(crate) fn wants_input(&self) -> bool {
+        !self.input.has_line() && !self.input_ended && !self.closed
+    }
+
+    /// Handles bytes from the client. None mean that it has closed the connection.
+    pub(crate) fn on_bytes(&mut self, bytes: &[u8]) {
+        self.input_ended |= bytes.is_empty();
+        self.input.feed(bytes);
+        if self.input.is_endless() {
+            self.close("the line is too long");
+        }
+    }
+
+    /// The bytes to write to the client.
+    pub(crate) fn output(&self) -> &[u8] {
+        self.out.bytes()
+    }
+
+    pub(crate) fn on_written(&mut self, count: usize) {
+        self.out.consume(count);
+    }
+
+    pub(crate) fn actions(&mut self) -> Vec<Action> {
+        std::mem::take(&mut self.actions)
+    }
+
+    /// Whether the session may produce more.
+    pub(crate) fn has_room(&self) -> bool {
+        self.news.is_empty() && self.output().len() < limits::SESSION_OUT_BYTES
+    }
+
+    /// Whether to close the connection once the output is written.
+    pub(crate) const fn is_closed(&self) -> bool {
+        self.closed
+    }
+
+    /// Handles a message from the session.
+    pub(crate) fn on_message(&mut self, message: ServerMsg) {
+        match message {
+            ServerMsg::GoAway { text, .. } => self.close(&text),
+            ServerMsg::Redirect(_) => self.close("this server is drained: use another one"),
+            ServerMsg::Refused { request: 0, refusal, text } if self.login.is_none() => {
+                self.close(&explained(refusal, text));
+            }
+            ServerMsg::Cluster(cluster) => self.sends.cluster = cluster,
+            other => self.queue_news(other),
+        }
+    }
+
+    pub(crate) fn on_answer(&mut self, answer: Answer) {
+        self.reading = Reading::Answered(answer);
+    }
+
+    /// Does one piece of work. Returns false if there is none.
+    pub(crate) fn advance(&mut self, view: View<'_>) -> bool {
+        let is_full = self.output().len() >= limits::SESSION_OUT_BYTES;
+        if self.closed || is_full || matches!(self.reading, Reading::Asked) {
+            return false;
+        }
+        if let Some(news) = self.news.pop_front() {
+            self.tell(view, news);
+            return true;
+        }
+        self.news.shrink_to_fit();
+        self.run_command(view) || self.check_sends(view.now) || self.check_keepalive(view.now)
+    }
+
+    /// Notes that the session has sent everything up to this log index, and knows of nothing more.
+    /// Returns whether that lets a command continue.
+    pub(crate) fn on_caught_up(&mut self, index: u64, now: Instant) -> bool {
+        self.keepalive.on_caught_up(index, now);
+        let is_settled = self.sends.is_settled(now);
+        let ends = |waiting: &mut steps::Waiting| matches!(waiting, steps::Waiting::Outcomes(_));
+        is_settled && self.waiting.take_if(ends).is_some()
+    }
+
+    /// When [`Translator::advance`] has work again if nothing else happens.
+    pub(crate) fn next_tick(&self) -> Option<Instant> {
+        let waiting = self.waiting.as_ref().and_then(steps::Waiting::deadline);
+        let ticks = [waiting, self.sends.next_tick(), Some(self.keepalive.next_tick())];
+        ticks.into_iter().flatten().min().filter(|_| self.has_room())
+    }
+
+    /// Ends the connection, and tells the client why.
+    pub(crate) fn close(&mut self, why: &str) {
+        if !std::mem::replace(&mut self.closed, true) {
+            self.warn_of_unconfirmed();
+            self.out.reply(Line::bare("ERROR").text(why));
+            self.out.end_response();
+        }
+    }
+
+    /// The answer to a query. If it is `None`, the caller runs again when the answer is there.
+    fn read(&mut self, query: Query) -> Option<Answer> {
+        if let Reading::Answered(answer) = std::mem::replace(&mut self.reading, Reading::Idle) {
+            return Some(answer);
+        }
+        self.reading = Reading::Asked;
+        self.actions.push(Action::Read(self.user, query));
+        None
+    }
+
+    fn send(&mut self, message: ClientMsg) {
+        self.actions.push(Action::Send(message));
+    }
+
+    /// The beginning of a line from the server to the client's nick.
+    fn addressed(&self, command: &str) -> Line {
+        Line::new(&self.server, command).param(&self.nick)
+    }
+
+    fn numeric(&self, code: &str, params: &[&str], text: &str) -> Line {
+        self.addressed(code).params(params).text(text)
+    }
+
+    fn reply(&mut self, code: &str, params: &[&str], text: &str) {
+        self.out.reply(self.numeric(code, params, text));
+    }
+
+    fn reply_all(&mut self, lines: Vec<Line>) {
+        lines.into_iter().for_each(|line| self.out.reply(line));
+    }
+
+    fn notice(&mut self, text: &str) {
+        self.out.push(self.addressed("NOTICE").text(text));
+    }
+
+    /// A standard reply: `params` are the command, a code, and what it is about.
+    fn fail(&self, params: &[&str], text: &str) -> Line {
+        Line::new(&self.server, "FAIL").params(params).text(text)
+    }
+
+    /// A refusal of a classic command that has no numeric. Old clients do not show `FAIL`.
+    fn fail_or_notice(&self, params: &[&str], text: &str) -> Line {
+        if self.caps.has(Cap::StandardReplies) {
+            self.fail(params, text)
+        } else {
+            self.addressed("NOTICE").text(text)
+        }
+    }
+
+    fn nick_of(&self, state: &State, user: UserId) -> String {
+        if user == self.user { self.nick.clone() } else { names::nick(&state.name_of(user)) }
+    }
+}
+
+fn explained(refusal: Refusal, text: String) -> String {
+    if text.is_empty() { refusal.to_string() } else { text }
+}

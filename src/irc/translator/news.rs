@@ -1,0 +1,148 @@
+//! The queue of what the client is to be told.
+
+use super::channels::RoomListing;
+use super::users::WhoListing;
+use super::{Reading, Translator, View, explained};
+use crate::chat::ids::ConversationId;
+use crate::chat::message::{KIND_NOTE, Run};
+use crate::irc::line::Line;
+use crate::irc::query::Selection;
+use crate::limits;
+use crate::wire::message::{ClientMsg, MarkEntry, ServerMsg};
+use std::time::Duration;
+
+pub(super) enum News {
+    Session(Box<ServerMsg>),
+    Welcome,
+    /// A room or the user's role in it may have changed.
+    Room(ConversationId),
+    /// New or missed messages, and how many of them are written.
+    Messages(Run, usize),
+    /// The user's read marker may have moved.
+    Marker(ConversationId),
+    /// The answer to `MARKREAD` for a target, with the time to set.
+    MarkRead(ConversationId, String, Option<u64>),
+    /// The answer to `CHATHISTORY` for a target.
+    History(Box<Selection>, String),
+    /// A message of that answer, and its batch.
+    Fetched(Run, Option<u64>),
+    Line(Line),
+    Rooms(RoomListing),
+    Who(WhoListing),
+}
+
+impl Translator {
+    pub(super) fn queue_news(&mut self, message: ServerMsg) {
+        match message {
+            ServerMsg::Push { runs, .. } => {
+                let runs = runs.into_iter().filter(|run| !run.is_placeholder());
+                self.news.extend(runs.map(|run| News::Messages(run, 0)));
+            }
+            ServerMsg::Conversations(infos) => {
+                let rooms = infos.iter().filter(|info| info.room.is_some());
+                self.news.extend(rooms.map(|info| News::Room(info.id)));
+            }
+            ServerMsg::Marked(marks) => {
+                let own = Some(self.user);
+                for mark in marks.iter().filter(|mark| mark.user == own) {
+                    self.on_marker(mark.conversation);
+                }
+            }
+            other => self.news.push_back(News::Session(Box::new(other))),
+        }
+    }
+
+    /// Writes the first item of the queue. It returns there if it is unfinished or needs a read.
+    pub(super) fn tell(&mut self, view: View<'_>, mut news: News) {
+        let (state, mut is_done) = (view.state, true);
+        match news {
+            News::Session(message) => return self.on_session(view, *message),
+            News::Line(line) => return self.out.push(line),
+            News::Welcome => self.welcome(view),
+            News::Room(id) => self.tell_room(state, id),
+            News::Messages(ref run, ref mut told) => is_done = self.tell_messages(view, run, told),
+            News::Marker(id) => self.tell_marker(state, id),
+            News::MarkRead(id, ref target, time) => self.mark_read(view, id, target, time),
+            News::History(ref selection, ref target) => self.tell_history(**selection, target),
+            News::Fetched(ref run, batch) => self.tell_fetched(state, run, batch),
+            News::Rooms(ref mut listing) => is_done = self.list_rooms(state, listing),
+            News::Who(ref mut listing) => is_done = self.list_users(view, listing),
+        }
+        match self.reading {
+            Reading::Asked => is_done = false,
+            // The state may have changed meanwhile, so that the answer was not needed.
+            Reading::Answered(_) | Reading::Idle => self.reading = Reading::Idle,
+        }
+        if !is_done {
+            self.news.push_front(news);
+        }
+    }
+
+    fn on_session(&mut self, view: View<'_>, message: ServerMsg) {
+        match message {
+            ServerMsg::Welcome(welcome) => {
+                self.sends.cluster = welcome.state;
+                self.send_credentials();
+            }
+            ServerMsg::Authenticated { user, name, .. } => self.on_authenticated(view, user, &name),
+            ServerMsg::Refused { request: 0, refusal, text } => {
+                self.on_login_refused(view.state, refusal, &explained(refusal, text));
+            }
+            ServerMsg::Refused { refusal, text, .. } => {
+                self.on_result(Err((refusal, explained(refusal, text))));
+            }
+            ServerMsg::Done { .. } | ServerMsg::Found { .. } => self.on_result(Ok(())),
+            ServerMsg::Ready(ready) => {
+                self.sends.begin_after(ready.sends.first().map_or(0, |(_, last)| *last));
+                self.waiting = None;
+            }
+            ServerMsg::Ack(ack) => self.on_ack(view, &ack),
+            // Not a refusal: after one of those, some clients never try again.
+            ServerMsg::Busy { retry_after_ms } if self.login.is_some() => {
+                let seconds = retry_after_ms.div_ceil(1000);
+                self.close(&format!("too many logins: try again in {seconds} s"));
+            }
+            ServerMsg::Busy { retry_after_ms } => {
+                self.sends.resend_at(view.now + Duration::from_millis(retry_after_ms.into()));
+            }
+            ServerMsg::Presence(news) => {
+                news.writing.into_iter().for_each(|writer| self.tell_writing(view.state, writer));
+            }
+            _ => {}
+        }
+    }
+
+    /// Writes messages while there is room. Returns whether all are written.
+    fn tell_messages(&mut self, view: View<'_>, run: &Run, told: &mut usize) -> bool {
+        let conversation = run.conversation;
+        let Some(envelope) = self.envelope(view.state, run) else { return true };
+        // The client knows the room as it was then. Earlier notes would undo that.
+        let known = self.shown(conversation).map_or(0, |(_, seq)| seq);
+        let mut lines = Vec::new();
+        for body in run.bodies.iter().skip(*told) {
+            if self.output().len() >= limits::SESSION_OUT_BYTES {
+                return false;
+            }
+            let (seq, number) = (run.first_seq + *told as u64, run.first_number + *told as u64);
+            *told += 1;
+            let is_note = body.kind == KIND_NOTE;
+            let is_echoed = run.device == self.device && self.sends.is_own(number);
+            if is_echoed || (is_note && seq <= known) {
+                continue;
+            }
+            self.keepalive.has_news |= !is_note;
+            self.render(&envelope, number, body, &mut lines);
+            let is_reply = is_note && run.sender == self.user && self.is_changing();
+            lines.drain(..).for_each(|line| self.write(line, is_reply));
+        }
+        if !self.input_ended {
+            let mark = MarkEntry { conversation, user: None, delivered: run.last_seq(), read: 0 };
+            self.send(ClientMsg::Mark(vec![mark]));
+        }
+        true
+    }
+
+    pub(super) fn write(&mut self, line: Line, is_reply: bool) {
+        if is_reply { self.out.reply(line) } else { self.out.push(line) }
+    }
+}

@@ -1,0 +1,213 @@
+//! Answers the translator's queries from the store, within what the user may read. Times and log
+//! indexes are found by binary search, because histories are keyed by seq.
+
+use crate::chat::ids::{ConversationId, MessageId, UserId};
+use crate::chat::message::Run;
+use crate::chat::note::Note;
+use crate::chat::state::Listed;
+use crate::irc::query::{Anchor, Answer, Query, Selection};
+use crate::limits;
+use crate::server::replica::StateReader;
+use crate::server::search::readable_from;
+use crate::store::{Store, StoreError};
+use crate::wire::{client, stored};
+use std::ops::Bound;
+
+/// Seqs that are read at a time.
+const STEP: u64 = 64;
+/// Most seqs that are read for one page, however few of them the client is shown.
+const PAGE_SEQS: u64 = 65_536;
+/// How far back the note about an invitation or removal is looked for.
+const NOTE_SEQS: u64 = 256;
+
+pub(in crate::server) async fn answer(
+    store: &dyn Store,
+    state: &StateReader,
+    user: UserId,
+    query: Query,
+) -> Result<Answer, StoreError> {
+    let readable = |id| {
+        let (first, last) = state.read(|r| match readable_from(&r.state, user, id) {
+            Ok(first) => {
+                (first.max(r.state.removed_upto(id) + 1), r.state.last_seq(id).unwrap_or(0))
+            }
+            Err(_) => (1, 0),
+        });
+        History { store, id, first, last }
+    };
+    let mut answer = Answer::default();
+    match query {
+        Query::SeqsAt(position) => {
+            for (id, joined) in conversations(state, user) {
+                let seq = readable(id).last_where(|_, index| index <= position).await?;
+                answer.seqs.push((id, seq.max(joined)));
+            }
+        }
+        Query::SeqAtTime(id, time) => {
+            answer.seqs.push((id, readable(id).last_where(|at_ms, _| at_ms <= time).await?));
+        }
+        Query::Message(id, seq) => answer.runs = readable(id).messages(seq, seq).await?,
+        Query::OwnNote(id) => answer.runs.extend(own_note(store, state, user, id).await?),
+        Query::History(wanted) => {
+            answer.runs = readable(wanted.conversation).select(&wanted).await?
+        }
+    }
+    Ok(answer)
+}
+
+/// A user's conversations, each with the last seq before they joined it.
+fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, u64)> {
+    let entry = |listed: Listed<'_>| match listed {
+        Listed::Direct(direct) => (direct.row.id, 0),
+        Listed::Room(own) => (own.id(), own.member.since.saturating_sub(1)),
+    };
+    state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
+}
+
+/// The user is no member, so nothing but a note about them is returned.
+async fn own_note(
+    store: &dyn Store,
+    state: &StateReader,
+    user: UserId,
+    id: ConversationId,
+) -> Result<Option<Run>, StoreError> {
+    let (name, removed, last) = state.read(|r| {
+        (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0))
+    });
+    let history = History { store, id, first: removed + 1, last };
+    let recent = history.messages(last.saturating_sub(NOTE_SEQS), last).await?;
+    Ok(recent.into_iter().rfind(|run| match run.bodies.first().and_then(Note::of) {
+        Some(Note::Left) => run.sender == user,
+        Some(Note::Invited(who) | Note::Removed(who) | Note::Banned(who)) => who == name,
+        _ => false,
+    }))
+}
+
+/// The seqs `first..=last` of a conversation.
+struct History<'a> {
+    store: &'a dyn Store,
+    id: ConversationId,
+    first: u64,
+    last: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Older,
+    Newer,
+}
+
+impl History<'_> {
+    /// The first stored runs in a range, each with its log index.
+    async fn runs(&self, from: u64, to: u64) -> Result<Vec<(Run, u64)>, StoreError> {
+        let mut all = Vec::new();
+        for (_, value) in self.store.history(self.id, from, to, limits::PAGE_BYTES).await? {
+            let (runs, index) = stored::decode_runs(value)
+                .map_err(|error| StoreError::Corrupt(format!("a value of history is {error}")))?;
+            all.extend(
+                runs.into_iter().filter_map(|run| Some((client::cut(run, from, to)?, index))),
+            );
+        }
+        Ok(all)
+    }
+
+    /// The messages in a range, each as a run of its own.
+    async fn messages(&self, from: u64, to: u64) -> Result<Vec<Run>, StoreError> {
+        let (mut from, to, mut messages) = (from.max(self.first), to.min(self.last), Vec::new());
+        while from <= to {
+            let runs = self.runs(from, to).await?;
+            let Some((last, _)) = runs.last() else { break };
+            from = last.last_seq() + 1;
+            for (run, _) in &runs {
+                messages.extend((0..run.bodies.len()).map(|offset| run.part(offset, 1)));
+            }
+        }
+        Ok(messages)
+    }
+
+    /// The last seq whose time and log index are early enough, or the one before `first`.
+    async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, StoreError> {
+        // Most searches end at the last message, so that is tried first.
+        let (mut low, mut high, mut probe) = (self.first - 1, self.last, self.last);
+        while low < high {
+            // A message that is not in the store yet is new.
+            match self.runs(probe, probe).await?.first() {
+                Some((run, index)) if is_early(run.at_ms, *index) => low = probe,
+                _ => high = probe - 1,
+            }
+            probe = (low + high).div_ceil(2);
+        }
+        Ok(low)
+    }
+
+    /// The last seq before an anchor and the first one after it; `None` for an unknown message.
+    async fn locate(&self, anchor: Anchor) -> Result<Option<(u64, u64)>, StoreError> {
+        Ok(match anchor {
+            Anchor::Start => Some((0, self.first)),
+            Anchor::End => Some((self.last, u64::MAX)),
+            Anchor::Time(time) => {
+                let before = self.last_where(|at_ms, _| at_ms < time).await?;
+                Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
+            }
+            Anchor::Message(MessageId { device, group, number, .. }) => {
+                let found = self.store.sent_index(device, group, number).await?;
+                let found = found.filter(|row| row.conversation == self.id);
+                let seq = found.map(|row| row.first_seq + number.saturating_sub(row.first_number));
+                seq.map(|seq| (seq.saturating_sub(1), seq + 1))
+            }
+        })
+    }
+
+    async fn select(&self, wanted: &Selection) -> Result<Vec<Run>, StoreError> {
+        let Some((before, after)) = self.locate(wanted.from).await? else { return Ok(Vec::new()) };
+        let Some(towards) = wanted.towards else {
+            let mut page =
+                self.page(wanted, (0, before), Direction::Older, wanted.limit / 2).await?;
+            let rest = wanted.limit.saturating_sub(page.len()).max(1);
+            page.extend(self.page(wanted, (before + 1, self.last), Direction::Newer, rest).await?);
+            return Ok(page);
+        };
+        let (seqs, direction) = match self.locate(towards).await? {
+            Some((end, _)) if after <= end => ((after, end), Direction::Newer),
+            Some((_, start)) => ((start, before), Direction::Older),
+            None => return Ok(Vec::new()),
+        };
+        self.page(wanted, seqs, direction, wanted.limit).await
+    }
+
+    /// The first `limit` messages of a range in this direction, in order of seq. Unless the client
+    /// pages by ID, those of the last one's millisecond are added: its next page would skip them.
+    async fn page(
+        &self,
+        wanted: &Selection,
+        (from, to): (u64, u64),
+        direction: Direction,
+        limit: usize,
+    ) -> Result<Vec<Run>, StoreError> {
+        let (from, to) = (from.max(self.first), to.min(self.last));
+        let is_by_id = matches!(wanted.from, Anchor::Message(_));
+        let most = limit + if is_by_id { 0 } else { 2 * limits::ENTRY_MESSAGES };
+        let (mut page, mut passed) = (Vec::<Run>::new(), 0);
+        'read: while from <= to && passed <= (to - from).min(PAGE_SEQS) {
+            let (near, far) = (passed, (passed + STEP - 1).min(to - from));
+            let mut messages = match direction {
+                Direction::Newer => self.messages(from + near, from + far).await?,
+                Direction::Older => self.messages(to - far, to - near).await?,
+            };
+            messages.retain(|run| run.bodies.iter().all(|body| wanted.includes(body)));
+            if direction == Direction::Older {
+                messages.reverse();
+            }
+            for run in messages {
+                let is_simultaneous = page.last().is_some_and(|last| last.at_ms == run.at_ms);
+                if page.len() >= if is_simultaneous { most } else { limit } {
+                    break 'read;
+                }
+                page.push(run);
+            }
+            passed += STEP;
+        }
+        page.sort_by_key(|run| run.first_seq);
+        Ok(page)
+    }
+}

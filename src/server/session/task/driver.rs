@@ -1,0 +1,150 @@
+//! Connects a session to the rest of its server, whichever protocol the client speaks.
+
+use super::Permits;
+use crate::chat::command::Command;
+use crate::chat::event::Outcome;
+use crate::chat::ids::{DeviceId, UserId};
+use crate::raft::SubmitError;
+use crate::server::context::{ServerContext, lock};
+use crate::server::hub::Mailbox;
+use crate::server::presence::VisibleSession;
+use crate::server::session::{Output, QueryResult, Session, queries};
+use crate::store::disk::DiskRoom;
+use crate::wire::log;
+use crate::wire::message::ServerMsg;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+pub(crate) struct Driver {
+    ctx: Arc<ServerContext>,
+    peer: SocketAddr,
+    /// The protocol, for the audit log.
+    via: &'static str,
+    pub mailbox: Mailbox,
+    pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
+    pub permits: Permits,
+    /// Set at the login.
+    pub device: Option<DeviceId>,
+    /// Shows the user as online.
+    visible: Option<VisibleSession>,
+}
+
+impl Driver {
+    pub(crate) fn new(
+        ctx: Arc<ServerContext>,
+        peer: SocketAddr,
+        via: &'static str,
+        permits: Permits,
+    ) -> Self {
+        let (mailbox, queries) = (ctx.hub.attach(), FuturesUnordered::new());
+        Self { ctx, peer, via, mailbox, queries, permits, device: None, visible: None }
+    }
+
+    /// Executes the session's outputs. Returns those that concern its connection.
+    pub(crate) fn execute(&mut self, session: &mut Session) -> Vec<Output> {
+        let pushed = session.take_pushed();
+        if pushed > 0 {
+            self.ctx.counts.delivered.fetch_add(pushed, Ordering::Relaxed);
+        }
+        let mut rest = Vec::new();
+        loop {
+            let (outputs, mut busy) = (session.outputs(), false);
+            if outputs.is_empty() {
+                break;
+            }
+            for output in outputs {
+                match output {
+                    Output::Submit(command) => busy = self.submit(session, &command, busy),
+                    other => rest.extend(self.execute_one(other)),
+                }
+            }
+        }
+        for attempt in session.take_logins() {
+            self.ctx.audit.record(attempt.entry(self.peer.ip(), self.via));
+        }
+        if let Some(permit) = &mut self.permits.before_login {
+            permit.set_busy(!self.queries.is_empty());
+        }
+        rest
+    }
+
+    fn execute_one(&mut self, output: Output) -> Option<Output> {
+        match output {
+            Output::Send(ref message) => {
+                self.count(message);
+                if let Some(permit) = &mut self.permits.before_login {
+                    permit.on_sent(message);
+                }
+                return Some(output);
+            }
+            Output::Ask(query) => {
+                let answer = queries::answer(Arc::clone(&self.ctx), self.peer.ip(), query);
+                self.queries.push(Box::pin(answer));
+            }
+            Output::BeginLogin(device) => self.mailbox.begin_login(device),
+            Output::FinishLogin { user, device, epoch } => {
+                self.mailbox.finish_login(user, device, epoch);
+                self.device = Some(device);
+                drop(self.permits.before_login.take());
+                return Some(output);
+            }
+            Output::Marks(advances) => {
+                lock(&self.ctx.marks.0).advance(&advances);
+                self.ctx.marks.1.notify_one();
+            }
+            Output::WatchPresence(wanted) => self.mailbox.watch_presence(wanted),
+            Output::Show(user, visible) => self.show(user, visible),
+            Output::Writing(writer) => self.ctx.setup.presence.write(writer),
+            other => return Some(other),
+        }
+        None
+    }
+
+    fn count(&self, message: &ServerMsg) {
+        if let ServerMsg::Ack(ack) = message {
+            let taken =
+                ack.outcomes.iter().filter(|run| matches!(run.outcome, Outcome::Committed { .. }));
+            let messages = taken.map(|run| u64::from(run.count)).sum();
+            self.ctx.counts.accepted.fetch_add(messages, Ordering::Relaxed);
+        }
+    }
+
+    /// Lets others see that the user is online, or not.
+    fn show(&mut self, user: UserId, visible: bool) {
+        if visible {
+            self.visible.get_or_insert_with(|| self.ctx.setup.presence.enter(user));
+        } else if let Some(visible) = self.visible.take() {
+            visible.hide();
+        }
+    }
+
+    /// Submits a command to Raft. Returns whether Raft is too busy: further sends are skipped then,
+    /// since they would only leave a gap.
+    fn submit(&mut self, session: &mut Session, command: &Command, busy: bool) -> bool {
+        if let Some(permit) = &mut self.permits.before_login {
+            permit.begin_login();
+        }
+        let messages = match command {
+            Command::Send(_) if busy => return true,
+            // The server took it before the disks were full; the client sends it again.
+            Command::Send(_) if self.ctx.node.room() != DiskRoom::Enough => {
+                session.on_submit_failed(command, SubmitError::Busy, Instant::now());
+                return true;
+            }
+            Command::Send(send) => send.bodies.len(),
+            _ => 1,
+        };
+        match self.ctx.node.submit(log::encode_command(command), messages) {
+            Ok(()) => busy,
+            Err(error) => {
+                session.on_submit_failed(command, error, Instant::now());
+                // Only a rejected send leaves a gap.
+                busy || (error == SubmitError::Busy && matches!(command, Command::Send(_)))
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! The IRC gateway, with raw sockets against real servers.
+
+mod hostile;
+mod socket;
+
+use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
+use crate::hooks::create_ops;
+use base64::Engine;
+use serde_json::Value;
+use socket::{Irc, said, tag};
+use std::net::SocketAddr;
+use std::process::Output;
+
+const MODERN: &str = "batch echo-message labeled-response message-tags server-time \
+    draft/chathistory draft/message-redaction draft/multiline draft/read-marker";
+
+fn address(cluster: &Cluster, node_id: u32) -> SocketAddr {
+    (cluster.host(node_id), 6667).into()
+}
+
+fn up(cluster: &mut Cluster, node_id: u32) {
+    let address = address(cluster, node_id).to_string();
+    cluster.node(node_id).start(&["--irc", &address]);
+}
+
+/// A cluster with the room #ops, which alice owns.
+fn start(servers: u32) -> (Cluster, Person) {
+    let mut cluster = Cluster::of(servers);
+    (1..=servers).for_each(|id| up(&mut cluster, id));
+    create_ops(&cluster);
+    let alice = cluster.person("alice");
+    alice.send("#ops", &[]);
+    (cluster, alice.known())
+}
+
+/// Runs `rustchat irc`.
+fn irc_command(person: &Person, words: &[&str]) -> Output {
+    let mut command = program(person.home());
+    command.arg("irc").args(words).args(person.chat(&[]).get_args().skip(1)).output().unwrap()
+}
+
+fn add_token(person: &Person, words: &[&str]) -> String {
+    let (out, err) = texts(&irc_command(person, &[&["add", "--json"], words].concat()));
+    serde_json::from_str::<Value>(&out).expect(&err)["token"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn a_token_logs_in_one_client_until_it_is_revoked() {
+    let (cluster, alice) = start(1);
+    let at = address(&cluster, 1);
+    let (settings, _) = texts(&irc_command(&alice, &["add", "phone"]));
+    let token = settings.split_whitespace().last().unwrap();
+    assert_eq!((token.len(), settings.matches(token).count()), (64, 4), "{settings}");
+    ends(&irc_command(&alice, &["add", "phone"]), 64);
+    assert!(texts(&irc_command(&alice, &["list"])).0.contains("phone"));
+
+    let mut first = Irc::connect(at);
+    let plain = base64::engine::general_purpose::STANDARD.encode(format!("\0alice\0{token}"));
+    first.ask(&format!("CAP REQ sasl\nAUTHENTICATE PLAIN\nAUTHENTICATE {plain}"), " 903 ");
+    first.ask("NICK somebody\nUSER u 0 * u\nCAP END", " 001 alice ");
+    first.expect(" 353 alice = #ops :@alice");
+    let mut second = Irc::log_in(at, "x", &format!("alice:{token}"), "");
+    second.expect(" JOIN #ops");
+    first.ends("connected again");
+
+    ends(&irc_command(&alice, &["revoke", "phone"]), 0);
+    second.ends("logged out");
+    Irc::log_in(at, "alice", token, "").ends("revoked");
+    ends(&irc_command(&alice, &["revoke", "phone"]), 64);
+}
+
+#[test]
+fn messages_are_the_same_in_irc_and_in_rustchat() {
+    let (cluster, alice) = start(1);
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut old = Irc::log_in(address(&cluster, 1), "bob", "secret", "");
+    bob.ask("JOIN #Ops", " 353 bob = #ops :@alice bob");
+    old.expect(" 366 ");
+    let long = "wörd ".repeat(200) + "end";
+    let id = alice.send("#ops", &[&long]).remove(0).id;
+    assert_eq!(tag(&bob.expect(" draft/multiline #ops"), "msgid"), id);
+    assert_eq!(said(&old.until("end")).concat(), long);
+
+    let lines = "@batch=b PRIVMSG alice :\x02one\x02\n@batch=b PRIVMSG alice two";
+    let batch = format!("@label=1 BATCH +b draft/multiline alice\n{lines}\nBATCH -b");
+    let echoed = tag(&bob.ask(&batch, "label=1"), "msgid");
+    let reading = alice.tail();
+    let got =
+        wait_until(LEADER, "alice has it", || reading.said().into_iter().find(|m| m.id == echoed));
+    assert_eq!((got.from.as_str(), got.text.as_str()), ("bob", "one\ntwo"));
+    assert_eq!(said(&old.until("alice :two")), ["one", "two"]);
+
+    bob.ask(&format!("@+reply={id};+draft/react=👍 TAGMSG #ops"), "+draft/react=👍");
+    old.expect("#ops :\x01ACTION reacted 👍\x01");
+    bob.ask(&format!("REDACT #ops {id}"), "FAIL REDACT REDACT_FORBIDDEN");
+    bob.ask(&format!("REDACT alice {echoed}"), " REDACT alice ");
+    assert_eq!(history(&mut bob, "LATEST alice * 9").0, [""; 0]);
+}
+
+/// The texts of a page of history, and its lines.
+fn history(irc: &mut Irc, request: &str) -> (Vec<String>, Vec<String>) {
+    irc.ask(&format!("CHATHISTORY {request}"), " chathistory ");
+    let lines = irc.until(" BATCH -");
+    (said(&lines).into_iter().map(str::to_owned).collect(), lines)
+}
+
+#[test]
+fn paging_by_time_or_id_finds_every_message_and_markers_reach_all_devices() {
+    let (cluster, alice) = start(1);
+    let all: Vec<String> = (0..700).map(|n| n.to_string()).collect();
+    let sent = alice.start_sending("#ops", &all).ended(LEADER);
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    bob.ask("CHATHISTORY LATEST #ops * 5", "FAIL CHATHISTORY INVALID_TARGET");
+    bob.ask("JOIN #ops", " 366 ");
+    let (mut found, mut request) = (Vec::new(), "LATEST #ops * 50".to_owned());
+    while let (page, lines) = history(&mut bob, &request)
+        && !page.is_empty()
+    {
+        found = [page, found].concat();
+        request = format!("BEFORE #ops timestamp={} 50", tag(&lines[0], "time"));
+    }
+    assert_eq!(found, all);
+    for (way, seqs) in [("BEFORE", 97..100), ("AROUND", 99..102), ("AFTER", 101..104)] {
+        assert_eq!(history(&mut bob, &format!("{way} #ops msgid={} 3", sent[100].id)).0, all[seqs]);
+    }
+
+    let mut phone = Irc::log_in(address(&cluster, 1), "bob", "secret", MODERN);
+    phone.expect(" 366 ");
+    alice.send("#ops", &["read"]);
+    let marker = format!("MARKREAD #ops timestamp={}", tag(&bob.expect(":read"), "time"));
+    bob.ask(&marker, &marker);
+    phone.expect(&marker);
+}
+
+#[test]
+fn moderators_run_a_private_room() {
+    let (cluster, _) = start(1);
+    let [mut bob, mut eve] =
+        ["bob", "eve"].map(|nick| Irc::register(address(&cluster, 1), nick, ""));
+    bob.ask("JOIN #war\nMODE #war +im\nTOPIC #war :plans", " TOPIC #war :plans");
+    eve.send("LIST\nNAMES #war\nWHO #war\nWHOIS bob\nTOPIC #war\nMODE #war\nJOIN #war");
+    let answers = eve.until(" 473 ").join("\n");
+    for leak in ["plans", " 353 ", " 352 ", " 319 ", " 324 "] {
+        assert!(!answers.contains(leak), "{answers}");
+    }
+    bob.send("INVITE eve #war");
+    eve.expect(":bob!bob@rustchat INVITE eve #war");
+    eve.ask("JOIN #war", " 333 eve #war bob ");
+    eve.ask("PRIVMSG #war :may I?", " 404 ");
+    eve.ask("KICK #war bob", " 482 ");
+    bob.ask("MODE #war +v eve", " MODE #war +v eve");
+    eve.ask("PART #war\nJOIN #war\nPRIVMSG #war :thanks", " 353 eve @ #war :@bob +eve");
+    assert_eq!(said(&bob.until("thanks")), ["thanks"]);
+    bob.send("KICK #war eve :too loud");
+    eve.expect(":bob!bob@rustchat KICK #war eve :too loud");
+    bob.ask("MODE #war -i+b *!*eve@rustchat\nMODE #war b", " 367 bob #war eve!*@*");
+    eve.ask("JOIN #war", " 474 ");
+}
+
+#[test]
+fn a_device_gets_what_it_has_not_confirmed() {
+    let (cluster, alice) = start(1);
+    let at = address(&cluster, 1);
+    let (laptop, relay) =
+        (add_token(&alice, &["laptop"]), add_token(&alice, &["relay", "--no-replay"]));
+    let mut bob = Irc::register(at, "bob", "echo-message");
+    bob.ask("PRIVMSG alice :confirmed", ":confirmed");
+    let mut irc = Irc::log_in(at, "alice", &laptop, "");
+    irc.expect(":confirmed");
+    irc.expect("PING ");
+    bob.send("PRIVMSG alice :confirmed too");
+    irc.expect(":confirmed too");
+    irc.expect("PING ");
+    irc.send("QUIT");
+    irc.ends("");
+    bob.ask("PRIVMSG alice :missed", ":missed");
+
+    let mut relay = Irc::log_in(at, "alice", &relay, "echo-message");
+    // This also marks the conversation as read, which the laptop must not go by.
+    relay.send("PRIVMSG bob :answered");
+    assert_eq!(said(&relay.until(":answered")), ["answered"]);
+    let mut irc = Irc::log_in(at, "alice", &laptop, "");
+    assert_eq!(said(&irc.until(":answered")), ["missed", "answered"]);
+}
+
+#[test]
+fn without_a_majority_a_message_waits_and_is_not_echoed() {
+    let (mut cluster, _) = start(3);
+    let own = cluster.leader().seat;
+    let [mut bob, mut gone] =
+        ["bob", "gone"].map(|nick| Irc::register(address(&cluster, own), nick, MODERN));
+    (1..=3).filter(|id| *id != own).for_each(|id| cluster.kill(id));
+    gone.send("PRIVMSG bob :last words\nQUIT");
+    drop(gone);
+    bob.send("@label=1 PRIVMSG alice :waits");
+    let mut lines = bob.until("Your messages wait here");
+    bob.send("PING alive");
+    lines.extend(bob.until(":alive"));
+    assert!(!lines.concat().contains("label=1"), "{lines:#?}");
+
+    up(&mut cluster, own % 3 + 1);
+    let both = [bob.expect(" PRIVMSG "), bob.expect(" PRIVMSG ")].concat();
+    assert!(both.contains("label=1") && both.contains(":last words"), "{both}");
+    assert_eq!(history(&mut bob, "LATEST alice * 9").0, ["waits"]);
+    cluster.signal(own, "TERM");
+    bob.ends("this server is");
+}
