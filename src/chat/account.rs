@@ -75,12 +75,19 @@ impl State {
     }
 
     /// Invalidates the device's token and its sessions.
-    fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
+    pub(super) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
+        self.end_session(changes, device);
+        if let Some(known) = self.devices.get_mut(&device) {
+            known.row.revoked = true;
+            known.row.token_hash = [0; 32];
+        }
+    }
+
+    /// Ends the device's session, and fences its commands.
+    pub(super) fn end_session(&mut self, changes: &mut Changes, device: DeviceId) {
         let Some(known) = self.devices.get_mut(&device).filter(|known| !known.row.revoked) else {
             return;
         };
-        known.row.revoked = true;
-        known.row.token_hash = [0; 32];
         known.row.session = LoginId::default();
         known.row.epoch += 1;
         changes.devices.insert(device);

@@ -1,9 +1,12 @@
 //! The commands that can enter the log. A command carries everything that apply needs: random
 //! values, hashes and times are determined before it is proposed.
 
-use super::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, UserId};
+use super::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, MessageId, UserId,
+};
 use super::link::{ChainHash, Export, Stop};
 use super::message::Body;
+use super::space::SpaceCommand;
 use super::write::{Invitation, Notify, Registration, RoomRole};
 use bytes::Bytes;
 
@@ -76,6 +79,9 @@ pub enum Command {
     /// server that does not must stop at this command.
     SetFormat(u32),
     ChangeRoom(ChangeRoom),
+    /// Retention and quotas.
+    Space(SpaceCommand),
+    Account(AccountCommand),
     /// Written by an administrator's recovery after a permanent loss of the majority: the cluster
     /// continues with the data of one server. No effect unless the generation is later than the
     /// current one.
@@ -214,6 +220,23 @@ pub enum RoomAction {
     SetRole { user: UserId, role: RoomRole },
     /// Sets what the requester wants to be told.
     SetNotify(Notify),
+    /// Leaves the room or removes a user, with a reason in the note. It has the limits of a topic.
+    Remove { user: UserId, reason: String },
+    /// Lets a member write although the room is moderated.
+    SetVoice { user: UserId, on: bool },
+}
+
+impl RoomAction {
+    /// Whether the action may be proposed only from [`super::state::ADMIN_FORMAT`] on.
+    #[must_use]
+    pub const fn needs_admin_format(&self) -> bool {
+        matches!(
+            self,
+            Self::Remove { .. }
+                | Self::SetVoice { .. }
+                | Self::Set { setting: RoomSetting::OpenTopic(_), .. }
+        )
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -229,6 +252,8 @@ pub enum RoomSetting {
     /// Only administrators may set this.
     Default(bool),
     Archived(bool),
+    /// Whether all members may set the topic.
+    OpenTopic(bool),
 }
 
 /// The destination of a message.
@@ -312,4 +337,110 @@ pub struct Advance {
     pub delivered: u64,
     /// Highest seq that the user has read.
     pub read: u64,
+}
+
+/// Commands about users and their devices. Proposed from [`super::state::ADMIN_FORMAT`] on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AccountCommand {
+    /// Adds a user without a password, who is in no room.
+    AddBot {
+        /// Already folded to lower case.
+        name: String,
+        /// The number of the last user when this was proposed. No effect if there is a later one.
+        after: u64,
+    },
+    ChangeUser(ChangeUser),
+    Erase(Erase),
+    /// Uses up the invitation whose code has this hash.
+    RevokeInvitation([u8; 32]),
+    AddToken(AddToken),
+    HookPost(HookPost),
+    /// Moves [`super::write::Device::replayed`] of these devices forward.
+    Replayed(Vec<(DeviceId, u64)>),
+    /// Moves the time up to which a member has read forward.
+    ReadTime {
+        user: UserId,
+        conversation: ConversationId,
+        at_ms: u64,
+    },
+}
+
+/// An administrator's change of an account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeUser {
+    pub user: UserId,
+    /// The user's [`super::write::Account::version`] when this was proposed. No effect if it has
+    /// changed since.
+    pub version: u64,
+    pub action: UserAction,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UserAction {
+    /// Ends the user's sessions and refuses logins and hooks. Rooms and messages stay.
+    Disable,
+    Enable,
+    /// Frees the name, and removes password, tokens and memberships.
+    Delete,
+    /// Ends the user's sessions, too. The name is already folded to lower case.
+    Rename(String),
+    ResetPassword {
+        /// Argon2id PHC string.
+        password_hash: String,
+        /// If false, every device and token of the user is revoked. Hooks stay.
+        keep_devices: bool,
+    },
+    /// Revokes devices, tokens or hooks of the user.
+    Revoke(Vec<DeviceId>),
+    SetOperator(bool),
+}
+
+/// Deletes messages of a disabled user in one conversation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Erase {
+    pub user: UserId,
+    /// See [`ChangeUser::version`].
+    pub version: u64,
+    /// Identifies this request in its result.
+    pub change: ChangeId,
+    /// Sends the deletions: a new ID, or [`super::state::State::eraser_of`] the user.
+    pub device: DeviceId,
+    pub conversation: ConversationId,
+    pub messages: Vec<MessageId>,
+}
+
+/// Adds a device without a key, which logs in or posts with this token.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddToken {
+    /// Users may add tokens for themselves, but no hooks.
+    pub by: Requester,
+    /// Identifies a user's request in its result.
+    pub change: ChangeId,
+    pub user: UserId,
+    /// A new ID.
+    pub device: DeviceId,
+    /// BLAKE3 hash of the token.
+    pub token_hash: [u8; 32],
+    /// See [`super::write::Token`] for this field and the next two.
+    pub label: String,
+    pub no_replay: bool,
+    pub hook: Option<ConversationId>,
+}
+
+/// One request to a webhook. It is dropped if the hook's last post about the same subject had the
+/// same key, and that post's window is still open.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HookPost {
+    pub device: DeviceId,
+    /// BLAKE3 hash of the presented token.
+    pub token_hash: [u8; 32],
+    /// Random for each request, so that submitting the command again has no effect.
+    pub id: u64,
+    /// Hash of what the post is about, such as a group of alerts.
+    pub subject: u64,
+    /// Hash of what it says about that.
+    pub key: u64,
+    /// How long later posts can be repeats of this one.
+    pub window_ms: u64,
+    pub bodies: Vec<Body>,
 }

@@ -31,12 +31,11 @@ impl State {
 
     pub(super) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
         // Users of other clusters have no password here.
-        let user = self.users.get(&add.user).filter(|user| self.is_local(user.id));
-        let result = match user {
-            None => Err(Refusal::NoSuchUser),
+        let result = match self.active_user(add.user) {
+            Err(refusal) => Err(refusal),
             // The password has changed since it was verified.
-            Some(user) if user.passwords != add.passwords => Err(Refusal::BadCredentials),
-            Some(_) => {
+            Ok(user) if user.passwords != add.passwords => Err(Refusal::BadCredentials),
+            Ok(_) => {
                 let (user, id, token_hash) = (add.user, add.device, add.token_hash);
                 let (key, session, after) = (&add.device_key, add.session, add.after);
                 let wanted = DeviceRequest { user, id, token_hash, key, session, after };
@@ -47,12 +46,16 @@ impl State {
     }
 
     pub(super) fn attach(&mut self, changes: &mut Changes, at_ms: u64, attach: &Attach) {
+        let is_active = self.owner(attach.device).is_some_and(|id| self.active_user(id).is_ok());
         let result = match self.devices.get_mut(&attach.device) {
             None => Err(Refusal::UnknownDevice),
-            Some(device) if device.row.revoked => Err(Refusal::UnknownDevice),
+            Some(device) if device.row.revoked || device.row.hook().is_some() => {
+                Err(Refusal::UnknownDevice)
+            }
             Some(device) if device.row.token_hash != attach.token_hash => {
                 Err(Refusal::BadCredentials)
             }
+            Some(_) if !is_active => Err(Refusal::Disabled),
             Some(device) => {
                 let result = log_in(&mut device.row, at_ms, attach.session, attach.after);
                 if result.is_ok() {
@@ -80,14 +83,10 @@ impl State {
         if self.devices.contains_key(&r.device) {
             return Err(Refusal::DeviceTaken);
         }
+        self.free_name(&r.name)?;
         self.admit(r)?;
-        self.meta.last_user = self.meta.last_user.saturating_add(1);
-        let id = UserId { cluster: self.meta.cluster, number: self.meta.last_user };
-        self.names.insert(name.clone(), id);
-        let password_hash = r.password_hash.clone();
-        let (registered_at_ms, passwords) = (at_ms, 0);
-        self.users.insert(id, User { id, name, password_hash, registered_at_ms, passwords });
-        changes.users.insert(id);
+        let (id, password_hash) = (self.next_user(), r.password_hash.clone());
+        self.put_user(changes, User { password_hash, ..User::new(id, name, at_ms) });
         let (token_hash, key, session) = (r.token_hash, &r.device_key, r.session);
         let wanted = DeviceRequest { user: id, id: r.device, token_hash, key, session, after: 0 };
         let added = self.put_device(changes, at_ms, &wanted);
@@ -112,10 +111,12 @@ impl State {
             session: LoginId::default(),
             seen_at_ms: 0,
             revoked: false,
+            replayed: 0,
+            token: None,
         };
         let known = self.devices.get(&id).map(|device| device.row.clone());
         let (mut row, after) = known.map_or_else(|| (fresh(), 0), |row| (row, after));
-        if row.user != user {
+        if row.user != user || row.hook().is_some() {
             return Err(Refusal::DeviceTaken);
         }
         log_in(&mut row, at_ms, session, after)?;

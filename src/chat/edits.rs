@@ -58,7 +58,7 @@ impl State {
     }
 
     /// Whether all other clusters in a conversation know edits.
-    fn has_edits_everywhere(&self, id: ConversationId) -> bool {
+    pub(super) fn has_edits_everywhere(&self, id: ConversationId) -> bool {
         let has_edits = |link: &Link| link.features & KNOWS_EDITS != 0;
         if let Some(away) = self.remote_member(id) {
             return self.link_of(away).is_some_and(has_edits);

@@ -81,6 +81,8 @@ pub enum Event {
     },
     /// Another cluster's row changed, or there are new exports to it.
     Linked { number: LinkNumber },
+    /// The time up to which a user has read moved. Only that user is told.
+    ReadTime { conversation: ConversationId, user: UserId, at_ms: u64 },
     /// A member's delivered or read marker moved.
     Marked {
         conversation: ConversationId,

@@ -13,10 +13,9 @@ use super::message::Run;
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::sends::fits;
-use super::state::{Device, ROOMS_FORMAT, State};
+use super::state::{ADMIN_FORMAT, Device, ROOMS_FORMAT, State};
 use super::write::{self, Sent, User};
 use crate::limits;
-use std::collections::BTreeMap;
 
 /// Higher send numbers are invalid: no device can have counted this far.
 pub(super) const LAST_NUMBER: u64 = 1 << 62;
@@ -170,11 +169,12 @@ impl State {
         let link = self.links.get_mut(&number).filter(|_| has_rooms).ok_or(Rejected)?;
         let position = link.imported.position + 1;
         let place = NewsPlace { began_ms: export.began_ms, position };
-        if place <= link.room_news {
+        // Messages that are imported again bring old names back, so renames count again, too.
+        if place <= link.room_news && !matches!(export.news, RoomNews::Renamed { .. }) {
             // The import was restarted from the first export.
             return Ok(());
         }
-        link.room_news = place;
+        link.room_news = link.room_news.max(place);
         link.features |= KNOWS_ROOMS;
         match &export.news {
             RoomNews::Settings(settings) => self.copy_settings(changes, number, room, settings),
@@ -197,6 +197,7 @@ impl State {
                 }
                 result
             }
+            RoomNews::Renamed { user, name } => self.import_user(changes, number, *user, name),
             RoomNews::Moved { user, name, joins, change } => {
                 if !self.is_of(number, *user) {
                     return Err(Rejected);
@@ -213,8 +214,8 @@ impl State {
         self.links.get(&number).is_some_and(|link| link.owns(user)) && !self.is_local(user)
     }
 
-    /// Adds a user of another cluster, if new. Names must be valid and unique there, and never
-    /// change.
+    /// Adds a user of another cluster, if new. Names must be valid and unique there. From
+    /// [`ADMIN_FORMAT`] on they may change.
     pub(super) fn add_user(
         &mut self,
         changes: &mut Changes,
@@ -224,18 +225,18 @@ impl State {
         name: &str,
     ) -> Result<(), Rejected> {
         let name = UserName::exact(name).map_err(|_| Rejected)?;
-        if let Some(known) = self.users.get(&id) {
-            return if known.name == name { Ok(()) } else { Err(Rejected) };
-        }
-        let called = (id.cluster, name.clone());
-        if id.number == 0 || self.away.contains_key(&called) {
+        let since_ms = match self.users.get(&id) {
+            Some(known) if known.name == name || !self.exists(id) => return Ok(()),
+            known => known.map(|known| known.registered_at_ms),
+        };
+        let is_rename = since_ms.is_some() || self.away.contains_key(&(id.cluster, name.clone()));
+        if id.number == 0 || (is_rename && self.meta.format < ADMIN_FORMAT) {
             return Err(Rejected);
         }
-        self.count_row(number)?;
-        self.away.insert(called, id);
-        let (password_hash, registered_at_ms, passwords) = (String::new(), at_ms, 0);
-        self.users.insert(id, User { id, name, password_hash, registered_at_ms, passwords });
-        changes.users.insert(id);
+        if since_ms.is_none() {
+            self.count_row(number)?;
+        }
+        self.name_remote_user(changes, User::new(id, name, since_ms.unwrap_or(at_ms)));
         Ok(())
     }
 
@@ -250,10 +251,7 @@ impl State {
     ) -> Result<&mut Device, Rejected> {
         if !self.devices.contains_key(&id) {
             self.count_row(number)?;
-            let row = write::Device::elsewhere(id, user, at_ms);
-            self.owned.entry(user).or_default().insert(id);
-            self.devices.insert(id, Device { row, sent: BTreeMap::new() });
-            changes.devices.insert(id);
+            self.insert_device(changes, write::Device::elsewhere(id, user, at_ms));
         }
         self.devices.get_mut(&id).filter(|known| known.row.user == user).ok_or(Rejected)
     }

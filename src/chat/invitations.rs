@@ -32,7 +32,7 @@ impl State {
         Ok(())
     }
 
-    fn use_up(&mut self, code: Option<[u8; 32]>) {
+    pub(super) fn use_up(&mut self, code: Option<[u8; 32]>) {
         let all = &mut self.meta.invitations;
         if let Some(used) = all.iter_mut().find(|other| Some(other.code_hash) == code) {
             used.used = true;

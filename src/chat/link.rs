@@ -18,6 +18,8 @@ pub type ChainHash = [u8; 32];
 pub const KNOWS_ROOMS: u64 = 1;
 /// Feature bit of a cluster: it knows edits, deletions and reactions.
 pub const KNOWS_EDITS: u64 = 4;
+/// Feature bit of a cluster: it knows that users are renamed and deleted.
+pub const KNOWS_RENAMES: u64 = 16;
 
 /// Another cluster, and the progress of the exchange with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,7 +48,8 @@ pub struct Link {
     /// Users, devices and conversations created here by its exports; at most
     /// [`crate::limits::LINK_ROWS`].
     pub rows: u64,
-    /// What the cluster knows, as it last said. Bits: [`KNOWS_ROOMS`], [`KNOWS_EDITS`].
+    /// What the cluster knows, as it last said. Bits: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
+    /// [`KNOWS_RENAMES`].
     pub features: u64,
     /// The last imported [`Export::Room`].
     pub room_news: NewsPlace,
@@ -132,6 +135,7 @@ impl Export {
         match self {
             Self::Messages(messages) => for_changes(&messages.bodies),
             Self::Marks(_) => 0,
+            Self::Room(RoomExport { news: RoomNews::Renamed { .. }, .. }) => KNOWS_RENAMES,
             Self::Room(room) => KNOWS_ROOMS | room.run().map_or(0, |run| for_changes(&run.bodies)),
             Self::Deleted { .. } => KNOWS_EDITS,
             Self::DeletedInRoom { .. } => KNOWS_ROOMS | KNOWS_EDITS,
@@ -209,6 +213,12 @@ pub enum RoomNews {
         name: String,
         joins: bool,
         change: ChangeId,
+    },
+    /// For all rooms and conversations at once: a user of the exporting cluster has another name.
+    Renamed {
+        user: UserId,
+        /// Empty if the user was deleted.
+        name: String,
     },
 }
 
@@ -424,6 +434,11 @@ impl Hasher {
             RoomNews::Written(run) => {
                 self.bytes(&[5]);
                 self.run(run);
+            }
+            RoomNews::Renamed { user, name } => {
+                self.bytes(&[7]);
+                self.user(*user);
+                self.text(name.as_bytes());
             }
             RoomNews::Moved { user, name, joins, change } => {
                 self.bytes(&[6]);

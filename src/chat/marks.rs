@@ -6,6 +6,9 @@ use super::event::Event;
 use super::ids::{ConversationId, UserId};
 use super::state::State;
 
+/// Most read times of one user. They are in the user's row, which each of them writes.
+const READ_TIMES: usize = 256;
+
 /// A user's markers in a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Markers {
@@ -30,6 +33,33 @@ impl State {
         direct.row.members.binary_search(&user).ok()?;
         let (delivered, read) = direct.marks.get(&user).copied().unwrap_or_default();
         Some(Markers { delivered, read, last: direct.row.last_seq, is_shared: true })
+    }
+
+    /// Up to when a user has read, if an IRC client has said so lately. The read marker may be
+    /// further.
+    #[must_use]
+    pub fn read_time(&self, user: UserId, id: ConversationId) -> Option<u64> {
+        let times = &self.user(user)?.account.read_times;
+        times.iter().find(|(conversation, _)| *conversation == id).map(|(_, at_ms)| *at_ms)
+    }
+
+    pub(super) fn set_read_time(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        conversation: ConversationId,
+        at_ms: u64,
+    ) {
+        let moves = self.active_user(user).is_ok()
+            && self.markers(user, conversation).is_some()
+            && self.read_time(user, conversation) < Some(at_ms);
+        let Some(row) = self.users.get_mut(&user).filter(|_| moves) else { return };
+        let times = &mut row.account.read_times;
+        times.retain(|(other, _)| *other != conversation);
+        times.push((conversation, at_ms));
+        times.drain(..times.len().saturating_sub(READ_TIMES));
+        changes.users.insert(user);
+        changes.events.push(Event::ReadTime { conversation, user, at_ms });
     }
 
     pub(super) fn advance(&mut self, changes: &mut Changes, marks: &[Advance]) {

@@ -19,15 +19,15 @@ impl State {
         changes: &mut Changes,
         author: Author,
         id: ConversationId,
-        user: UserId,
-        role: RoomRole,
+        (user, role): (UserId, RoomRole),
+        reason: &str,
     ) -> Result<(), Refusal> {
         let of_self = author.user == Some(user);
         if self.is_repeated(author, id, user, role) {
             return Ok(());
         }
         let room = self.visible_room(author, id)?;
-        if !self.users.contains_key(&user) && !self.is_everybody(user) {
+        if !self.exists(user) && !self.is_everybody(user) {
             return Err(Refusal::NoSuchUser);
         }
         if room.row.original.is_some() {
@@ -59,10 +59,33 @@ impl State {
         }
         self.note_change(id, user, author.change);
         if let Some(note) = note {
-            self.add_note(changes, author, id, &note);
+            self.add_note_body(changes, author, id, note.body_with(reason));
         }
         if before.is_present() || role.is_present() {
             self.find_successor(changes, author, id, user);
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_voice(
+        &mut self,
+        changes: &mut Changes,
+        author: Author,
+        id: ConversationId,
+        (user, voiced): (UserId, bool),
+    ) -> Result<(), Refusal> {
+        let room = self.visible_room(author, id)?;
+        if room.row.original.is_some() || !self.is_local(user) {
+            return Err(Refusal::LocalOnly);
+        }
+        if author.user.is_some_and(|own| room.role(own) < RoomRole::Moderator) {
+            return Err(Refusal::NotAllowed);
+        }
+        let member = room.present_member(user).cloned().ok_or(Refusal::NoSuchUser)?;
+        if member.voiced != voiced && !member.changes.contains(&author.change) {
+            self.put_member(changes, RoomMember { voiced, ..member });
+            self.note_change(id, user, author.change);
+            self.add_note(changes, author, id, &Note::Voice(self.name_of(user), voiced));
         }
         Ok(())
     }
@@ -136,6 +159,7 @@ impl State {
             user,
             role: if is_first { RoomRole::Owner } else { role },
             notify: known.map_or_else(Default::default, |known| known.notify),
+            voiced: false,
             since: next,
             visible_from: room.row.shared_from.unwrap_or(next).min(next),
             delivered: last,
@@ -162,7 +186,9 @@ impl State {
             return Err(Refusal::RoomFull);
         }
         let fresh = || RoomMember { room: id, user, ..RoomMember::default() };
-        self.put_member(changes, RoomMember { role, ..known.unwrap_or_else(fresh) });
+        let row = known.unwrap_or_else(fresh);
+        let voiced = row.voiced && role.is_present();
+        self.put_member(changes, RoomMember { role, voiced, ..row });
         Ok(())
     }
 
@@ -210,7 +236,10 @@ impl State {
     ) {
         let Some(room) = self.rooms.get(&id) else { return };
         let row = &room.row;
-        if let Some(next) = room.successor(user, |member| self.is_local(member)) {
+        // Bots and disabled users come last: they would not look after the room.
+        let can_act = |id| id != user && self.active_user(id).is_ok() && !self.is_bot(id);
+        let anybody = || room.successor(user, |member| self.is_local(member));
+        if let Some(next) = room.successor(user, can_act).or_else(anybody) {
             let name = self.name_of(next);
             if self.change_member(changes, id, next, RoomRole::Owner).is_ok() {
                 self.add_note(changes, author, id, &Note::Role(name, RoomRole::Owner));

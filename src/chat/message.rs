@@ -80,6 +80,13 @@ impl Body {
         self.kind == KIND_DELETED && self.data.as_ref() == DELETED
     }
 
+    /// Whether the body has content that can be deleted.
+    #[must_use]
+    pub fn has_content(&self) -> bool {
+        let is_deletion = self.kind == KIND_DELETION && self.refers_to.is_some();
+        !is_deletion && !self.is_deleted()
+    }
+
     /// A change or a deleted message in words, for clients and output that know only texts. `None`
     /// for any other body.
     #[must_use]

@@ -15,24 +15,30 @@ pub(crate) mod password;
 pub mod refusal;
 pub(crate) mod rooms;
 pub mod search;
+pub mod space;
 pub mod state;
 pub mod text;
+pub mod tokens;
 pub mod write;
 
 mod account;
 mod devices;
 mod edits;
+mod erasure;
 mod exports;
+mod hook_posts;
 mod imports;
 mod invitations;
 mod links;
 mod marks;
 mod membership;
+mod remote_names;
 mod room_changes;
 mod room_copies;
 mod room_posts;
 mod sends;
 mod shared_rooms;
+mod users;
 
 #[cfg(test)]
 pub(crate) mod scripts;

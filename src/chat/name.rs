@@ -1,7 +1,12 @@
 //! User names: ASCII `[a-z][a-z0-9._-]{0,31}`; `#`, `@` and `:` are reserved. Names are folded to
 //! lower case before a command is proposed, never in apply.
 
+use super::write::UserStatus;
 use std::fmt;
+
+/// The services of IRC networks. People send them passwords out of habit.
+pub const SERVICES: [&str; 7] =
+    ["nickserv", "chanserv", "saslserv", "operserv", "memoserv", "hostserv", "botserv"];
 
 /// A valid, lower-case user name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -63,6 +68,20 @@ impl UserName {
         }
         check_characters(text)?;
         Ok(Self(text.to_owned()))
+    }
+
+    /// Stands for a user who has no name, such as `deleted-7`.
+    pub(super) fn placeholder(status: UserStatus, number: u64) -> Self {
+        Self(format!("{}-{number}", status.word()))
+    }
+
+    /// Whether no user may take this name: it is a service's, or looks like a deleted user's.
+    #[must_use]
+    pub fn is_reserved(&self) -> bool {
+        let is_placeholder = |(word, number): (&str, &str)| {
+            word == UserStatus::Deleted.word() && number.parse::<u64>().is_ok()
+        };
+        SERVICES.contains(&self.as_str()) || self.0.split_once('-').is_some_and(is_placeholder)
     }
 
     #[must_use]

@@ -17,6 +17,8 @@ pub enum Note {
     Banned(String),
     Unbanned(String),
     Role(String, RoomRole),
+    /// A user may write although the room is moderated, or no longer.
+    Voice(String, bool),
     /// The new topic; empty if it was removed.
     Topic(String),
     /// The new name, without the `#`.
@@ -58,6 +60,7 @@ impl fmt::Display for Note {
             Self::Banned(user) => write!(f, "banned {user}"),
             Self::Unbanned(user) => write!(f, "unbanned {user}"),
             Self::Role(user, role) => write!(f, "role {user} {}", role_word(*role)),
+            Self::Voice(user, on) => write!(f, "voice {user} {}", if *on { "on" } else { "off" }),
             Self::Topic(text) => write!(f, "topic {text}"),
             Self::Renamed(name) => write!(f, "renamed {name}"),
             Self::Set(setting, on) => write!(f, "set {setting} {}", if *on { "on" } else { "off" }),
@@ -71,9 +74,34 @@ impl Note {
         Body { kind: KIND_NOTE, data: Bytes::from(self.to_string()), refers_to: None }
     }
 
+    /// The body with the sender's reason in a second line, if there is one.
+    #[must_use]
+    pub fn body_with(&self, reason: &str) -> Body {
+        if reason.is_empty() {
+            return self.body();
+        }
+        Body { data: Bytes::from(format!("{self}\n{reason}")), ..self.body() }
+    }
+
+    /// Why somebody left or was removed, if the note says so.
+    #[must_use]
+    pub fn reason(body: &Body) -> Option<&str> {
+        let text = std::str::from_utf8(&body.data).ok().filter(|_| body.kind == KIND_NOTE)?;
+        text.split_once('\n').map(|(_, reason)| reason)
+    }
+
     /// Reads a note; `None` for a body of another kind, and for notes of newer versions.
     #[must_use]
     pub fn of(body: &Body) -> Option<Self> {
+        if body.kind != KIND_NOTE {
+            return None;
+        }
+        let end = body.data.iter().position(|byte| *byte == b'\n').unwrap_or(body.data.len());
+        Self::of_whole(&Body { data: body.data.slice(..end), ..*body })
+    }
+
+    /// Reads a note that has no reason.
+    pub(super) fn of_whole(body: &Body) -> Option<Self> {
         let text = std::str::from_utf8(&body.data).ok().filter(|_| body.kind == KIND_NOTE)?;
         let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
         let name = rest.to_owned();
@@ -88,6 +116,10 @@ impl Note {
             "role" => {
                 let (user, role) = rest.split_once(' ')?;
                 Self::Role(user.to_owned(), role_of_word(role)?)
+            }
+            "voice" => {
+                let (user, value) = rest.split_once(' ')?;
+                Self::Voice(user.to_owned(), value == "on")
             }
             "topic" => Self::Topic(name),
             "renamed" => Self::Renamed(name),
@@ -115,6 +147,7 @@ mod tests {
             Note::Removed(bob()),
             Note::Banned(bob()),
             Note::Unbanned(bob()),
+            Note::Voice(bob(), true),
             Note::Role(bob(), RoomRole::Moderator),
             Note::Topic("the database is  down".to_owned()),
             Note::Topic(String::new()),
@@ -122,6 +155,11 @@ mod tests {
             Note::Set("private".to_owned(), true),
         ];
         for note in notes {
+            let body = note.body_with("no spam");
+            assert_eq!(
+                (Note::of(&body), Note::reason(&body)),
+                (Some(note.clone()), Some("no spam"))
+            );
             assert_eq!(Note::of(&note.body()), Some(note));
         }
         assert_eq!(Note::of(&Body::text("joined")), None, "only a text");

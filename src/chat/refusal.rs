@@ -79,10 +79,24 @@ pub enum Refusal {
     /// The message is from a guest of a room that further clusters share. They know it by another
     /// ID, so its change would be missing there.
     ThirdCluster,
+    /// The command needs [`super::state::ADMIN_FORMAT`].
+    OldServers,
+    /// An administrator has disabled the account.
+    Disabled,
+    /// Another administrator changed the account at the same time.
+    UserChanged,
+    /// A linked cluster does not know that users can be renamed and deleted.
+    NoRenamesThere,
+    /// Only bots have hooks.
+    NotBot,
+    LabelInvalid,
+    TooManyTokens,
+    /// The sender's messages would take more space than their quota.
+    OverQuota,
 }
 
 impl Refusal {
-    const ALL: [(Self, u32, &'static str); 38] = [
+    const ALL: [(Self, u32, &'static str); 46] = [
         (Self::NameTaken, 1, "this name is taken"),
         (Self::NameInvalid, 2, "names are a–z, then a–z, 0–9, '.', '_' or '-', at most 32"),
         (Self::NoSuchUser, 3, "there is no such user"),
@@ -137,6 +151,14 @@ impl Refusal {
             38,
             "while three or more clusters share a room, guests' messages there cannot be changed",
         ),
+        (Self::OldServers, 39, "this works once all servers are up and have this version"),
+        (Self::Disabled, 40, "this account is disabled: ask an administrator"),
+        (Self::UserChanged, 41, "somebody else changed the account just now: look, and try again"),
+        (Self::NoRenamesThere, 42, "a linked cluster is too old for renamed and deleted users"),
+        (Self::NotBot, 43, "this name belongs to a person, not to a bot"),
+        (Self::LabelInvalid, 44, "a label is one line of at most 64 bytes"),
+        (Self::TooManyTokens, 45, "a user has at most 256 tokens: revoke one first"),
+        (Self::OverQuota, 46, "your quota is used up: delete messages, or ask an administrator"),
     ];
 
     /// Whether only clients that know rooms understand the code.

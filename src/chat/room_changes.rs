@@ -5,12 +5,12 @@ use super::changes::Changes;
 use super::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use super::event::Event;
 use super::ids::{ChangeId, ConversationId, DeviceId, Group, UserId};
-use super::message::Run;
+use super::message::{Body, Run};
 use super::name::RoomName;
 use super::note::Note;
 use super::refusal::Refusal;
 use super::rooms::RoomState;
-use super::state::{ROOMS_FORMAT, State};
+use super::state::{ADMIN_FORMAT, ROOMS_FORMAT, State};
 use super::write::{Room, RoomMember, RoomRole};
 use crate::limits;
 
@@ -60,6 +60,13 @@ impl State {
                 let is_applied = |member: &RoomMember| member.changes.contains(&order.change);
                 self.has_role(room, *user, *role) || room.member(*user).is_some_and(is_applied)
             }),
+            RoomAction::Remove { user, .. } => {
+                room.is_some_and(|room| self.has_role(room, *user, RoomRole::None))
+            }
+            RoomAction::SetVoice { user, on } => {
+                let member = room.and_then(|room| room.present_member(*user));
+                member.is_some_and(|member| member.voiced == *on)
+            }
             RoomAction::SetNotify(notify) => {
                 let member = room.zip(user).and_then(|(room, user)| room.member(user));
                 member.is_some_and(|member| member.notify == *notify)
@@ -76,6 +83,9 @@ impl State {
         if self.meta.format < ROOMS_FORMAT {
             return Err(Refusal::NotUpgraded);
         }
+        if order.action.needs_admin_format() {
+            self.check_admin_format()?;
+        }
         let room = order.room;
         match &order.action {
             RoomAction::Create { name, topic, private } => {
@@ -85,7 +95,14 @@ impl State {
                 self.set_in_room(changes, author, room, setting, *version)
             }
             RoomAction::SetRole { user, role } => {
-                self.set_role(changes, author, room, *user, *role)
+                self.set_role(changes, author, room, (*user, *role), "")
+            }
+            RoomAction::Remove { user, reason } => {
+                check_topic(reason)?;
+                self.set_role(changes, author, room, (*user, RoomRole::None), reason)
+            }
+            RoomAction::SetVoice { user, on } => {
+                self.set_voice(changes, author, room, (*user, *on))
             }
             RoomAction::SetNotify(notify) => {
                 let user = author.user.ok_or(Refusal::NotMember)?;
@@ -127,6 +144,8 @@ impl State {
             topic: topic.to_owned(),
             private,
             shared_from: (!private).then_some(1),
+            created_at_ms: self.stamp(author).map_or(0, |(_, at_ms)| at_ms),
+            topic_set: self.stamp(author).filter(|_| !topic.is_empty()),
             ..Room::default()
         };
         self.room_names.insert(name, id);
@@ -140,6 +159,12 @@ impl State {
         self.add_note(changes, author, id, &Note::Created);
         changes.events.push(Event::RoomChanged { room: id });
         Ok(())
+    }
+
+    /// Who changes a room and when. Rows have this from [`ADMIN_FORMAT`] on.
+    fn stamp(&self, author: Author) -> Option<(UserId, u64)> {
+        let user = author.user.unwrap_or(UserId { cluster: self.meta.cluster, number: 0 });
+        (self.meta.format >= ADMIN_FORMAT).then_some((user, self.meta.last_at_ms))
     }
 
     /// Whether a change has created a room, which may have another name by now.
@@ -161,7 +186,8 @@ impl State {
             return Err(Refusal::LocalOnly);
         }
         let needed = match setting {
-            RoomSetting::Topic(_) => RoomRole::Moderator,
+            RoomSetting::Topic(_) if room.row.open_topic => RoomRole::Member,
+            RoomSetting::Topic(_) | RoomSetting::OpenTopic(_) => RoomRole::Moderator,
             _ => RoomRole::Owner,
         };
         if let Some(user) = author.user
@@ -176,10 +202,12 @@ impl State {
             return Err(Refusal::RoomChanged);
         }
         self.check_setting(&room.row, setting)?;
+        let stamp = self.stamp(author).filter(|_| matches!(setting, RoomSetting::Topic(_)));
         let Some(room) = self.rooms.get_mut(&id) else { return Err(Refusal::NoSuchConversation) };
         let old_name = room.row.name.clone();
         let note = set(&mut room.row, setting);
         room.row.version += 1;
+        room.row.topic_set = stamp.or(room.row.topic_set);
         let (name, is_default) = (room.row.name.clone(), room.row.default && !room.row.archived);
         if let (Some(old), Some(new)) = (old_name, name) {
             self.room_names.remove(&old);
@@ -208,9 +236,10 @@ impl State {
             RoomSetting::Topic(topic) => return check_topic(topic),
             RoomSetting::Default(on) => *on && !row.archived,
             RoomSetting::Archived(on) => !on && row.default,
-            RoomSetting::Private(_) | RoomSetting::Moderated(_) | RoomSetting::SharedHistory(_) => {
-                false
-            }
+            RoomSetting::Private(_)
+            | RoomSetting::Moderated(_)
+            | RoomSetting::SharedHistory(_)
+            | RoomSetting::OpenTopic(_) => false,
         };
         let is_full = self.default_rooms.len() >= limits::DEFAULT_ROOMS;
         if becomes_default && is_full { Err(Refusal::RoomFull) } else { Ok(()) }
@@ -240,6 +269,16 @@ impl State {
         id: ConversationId,
         note: &Note,
     ) {
+        self.add_note_body(changes, author, id, note.body());
+    }
+
+    pub(super) fn add_note_body(
+        &mut self,
+        changes: &mut Changes,
+        author: Author,
+        id: ConversationId,
+        body: Body,
+    ) {
         let Some(room) = self.rooms.get(&id) else { return };
         let (cluster, first_seq) = (self.meta.cluster, room.row.last_seq + 1);
         let run = Run {
@@ -252,7 +291,7 @@ impl State {
             device: self.note_device(id),
             group: Group::MAX,
             first_number: first_seq,
-            bodies: vec![note.body()],
+            bodies: vec![body],
         };
         self.append_to_room(changes, run);
     }
@@ -284,6 +323,7 @@ fn is_set(row: &Room, setting: &RoomSetting) -> bool {
         RoomSetting::SharedHistory(on) => row.shared_from.is_some() == *on,
         RoomSetting::Default(on) => row.default == *on,
         RoomSetting::Archived(on) => row.archived == *on,
+        RoomSetting::OpenTopic(on) => row.open_topic == *on,
     }
 }
 
@@ -319,6 +359,10 @@ fn set(row: &mut Room, setting: &RoomSetting) -> Note {
         RoomSetting::Archived(on) => {
             row.archived = *on;
             switch("archived", *on)
+        }
+        RoomSetting::OpenTopic(on) => {
+            row.open_topic = *on;
+            switch("open-topic", *on)
         }
     }
 }

@@ -17,7 +17,7 @@ use super::refusal::Refusal;
 use super::room_changes::{Author, check_topic};
 use super::rooms::RoomState;
 use super::sends::fits;
-use super::state::State;
+use super::state::{ADMIN_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
 use crate::limits;
 
@@ -182,7 +182,11 @@ impl State {
             // The owner's clock may be ahead, but no message is newer than its import.
             at_ms: told.at_ms.min(at_ms),
             sender_name: self.sender_name(told, &alias),
-            bodies: told.bodies.iter().map(|body| note_from(&alias, body)).collect(),
+            bodies: told
+                .bodies
+                .iter()
+                .map(|body| note_from(&alias, body, self.meta.format))
+                .collect(),
             ..*told
         };
         if !is_own && !self.keeps_id(changes, number, at_ms, told) {
@@ -266,6 +270,10 @@ impl State {
         let is_possible = role <= RoomRole::Invited || (role == RoomRole::Member && is_answer);
         if !self.is_local(user) || !self.users.contains_key(&user) || !is_possible {
             return Err(Rejected);
+        }
+        if !self.exists(user) {
+            // The owner did not know of the deletion yet.
+            return Ok(());
         }
         // The user may have joined or left again meanwhile. The answer to that is still to come.
         let last = room.member(user).map_or_else(ChangeId::default, |member| member.changes[0]);
@@ -476,17 +484,24 @@ fn with_cluster(name: &str, alias: &str) -> String {
 }
 
 /// A body as it stands in the copy: notes name people and rooms as local users see them.
-fn note_from(alias: &str, body: &Body) -> Body {
+fn note_from(alias: &str, body: &Body, format: u32) -> Body {
     let name = |name: String| with_cluster(&name, alias);
-    let Some(note) = Note::of(body) else { return body.clone() };
+    let reason = Note::reason(body).unwrap_or_default();
+    // Servers of earlier formats know neither reasons nor voices, and all must write the same.
+    let (note, reason) = match format < ADMIN_FORMAT {
+        true => (Note::of_whole(body).filter(|note| !matches!(note, Note::Voice(..))), ""),
+        false => (Note::of(body), reason),
+    };
+    let Some(note) = note else { return body.clone() };
     let note = match note {
         Note::Invited(user) => Note::Invited(name(user)),
         Note::Removed(user) => Note::Removed(name(user)),
         Note::Banned(user) => Note::Banned(name(user)),
         Note::Unbanned(user) => Note::Unbanned(name(user)),
         Note::Role(user, role) => Note::Role(name(user), role),
+        Note::Voice(user, on) => Note::Voice(name(user), on),
         Note::Renamed(room) => Note::Renamed(name(room)),
         note => note,
     };
-    note.body()
+    note.body_with(reason)
 }

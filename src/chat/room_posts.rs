@@ -26,7 +26,8 @@ impl State {
         if room.row.archived {
             return Err(Refusal::Archived);
         }
-        if room.row.moderated && role < RoomRole::Moderator {
+        let is_voiced = || room.member(user).is_some_and(|member| member.voiced);
+        if room.row.moderated && role < RoomRole::Moderator && !is_voiced() {
             return Err(Refusal::NotAllowed);
         }
         let owner = room.row.original.map(|original| original.link);
@@ -37,10 +38,12 @@ impl State {
     /// Appends messages or notes to a room.
     pub(super) fn append_to_room(&mut self, changes: &mut Changes, run: Run) {
         let (id, sender) = (run.conversation, run.sender);
+        let bytes = self.count_run(changes, &run);
         let now_ms = self.meta.last_at_ms;
         let has_edits = self.meta.format >= EDITS_FORMAT;
         let is_quiet = |body: &Body| body.kind == KIND_NOTE || (has_edits && body.is_change());
         let Some(room) = self.rooms.get_mut(&id) else { return };
+        room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
         // As in direct conversations, senders have read their own messages, unless they have not
         // read what came before.
         let has_read = room.member(sender).is_some_and(|member| room.unread(member) == 0);

@@ -70,14 +70,20 @@ impl RoomState {
     #[must_use]
     pub fn unread(&self, member: &RoomMember) -> u64 {
         let read = member.read.max(member.visible_from.saturating_sub(1));
+        let space = &self.row.space;
+        let (read, notes_read) = match read < space.removed_upto {
+            true => (space.removed_upto, space.removed_notes),
+            false => (read, member.notes_read),
+        };
         let messages = self.row.last_seq.saturating_sub(read);
-        messages.saturating_sub(self.row.notes.saturating_sub(member.notes_read))
+        messages.saturating_sub(self.row.notes.saturating_sub(notes_read))
     }
 
     /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`].
     #[must_use]
     pub fn mentions(&self, member: &RoomMember) -> u64 {
-        let unread = |seq: &&u64| **seq > member.read && **seq >= member.visible_from;
+        let read = member.read.max(self.row.space.removed_upto);
+        let unread = |seq: &&u64| **seq > read && **seq >= member.visible_from;
         let own = member.mentions.iter().filter(unread);
         let of_all = self.row.all_mentions.iter().filter(unread);
         let of_all = of_all.filter(|seq| !member.mentions.contains(seq));

@@ -1,5 +1,6 @@
 //! Random logs for tests, here and in `wire`. The same seed gives the same log.
 
+pub(crate) mod accounts;
 pub(crate) mod links;
 pub(crate) mod rooms;
 
@@ -88,7 +89,7 @@ pub(crate) fn user(number: u64) -> UserId {
 }
 
 fn command(rng: &mut StdRng, state: &State) -> Command {
-    match rng.random_range(0..50) {
+    match rng.random_range(0..55) {
         0..3 => Command::Register(register(rng)),
         3 => Command::AddDevice(AddDevice {
             user: links::anyone(rng),
@@ -131,6 +132,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
         }),
         14..24 => links::command(rng, state),
         24..34 => rooms::change(rng, state),
+        50..55 => Command::Account(accounts::command(rng, state)),
         _ => Command::Send(send(rng, state)),
     }
 }

@@ -6,7 +6,7 @@ use super::changes::Changes;
 use super::command::{Send, Target};
 use super::edits::Origin;
 use super::event::{Event, Outcome};
-use super::ids::{ConversationId, Group, UserId};
+use super::ids::{ConversationId, DeviceId, Group, UserId};
 use super::link::Link;
 use super::message::{Body, KIND_DELETION, KIND_NOTE, Run};
 use super::refusal::Refusal;
@@ -63,9 +63,11 @@ impl State {
         bodies: &[Body],
     ) {
         let place = self.target_conversation(changes, sender, send.to);
+        let mut quota = self.quota_left(sender);
         let check = |(number, body): (u64, &Body)| {
             let from = Origin { user: sender, device: send.device, number };
-            self.check_body(place, send.to, from, body)
+            let conversation = self.check_body(place, send.to, from, body)?;
+            quota.take(body).map(|()| conversation)
         };
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
         let mut rest = bodies;
@@ -91,6 +93,31 @@ impl State {
         }
     }
 
+    /// Posts bodies under the next numbers of a device that has no session to count them. The
+    /// caller has checked that they may stand there.
+    pub(super) fn post_as(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        id: ConversationId,
+        bodies: &[Body],
+    ) {
+        let Some(known) = self.devices.get_mut(&device).filter(|_| !bodies.is_empty()) else {
+            return;
+        };
+        let (group, to) = (ONLY_GROUP, Target::Conversation(id));
+        let sent = known.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
+        let first_number = sent.last_number.saturating_add(1);
+        changes.sent.insert((device, group));
+        let from = (self.meta.last_at_ms, known.row.user, first_number);
+        let send = Send { device, epoch: 0, group, first_number, confirmed: 0, to, bodies: vec![] };
+        if self.is_copy(id) {
+            self.forward(changes, &send, from, id, bodies);
+        } else {
+            self.commit(changes, &send, from, id, bodies);
+        }
+    }
+
     /// Returns the conversation for a body. `place` is the one for all bodies of the command.
     pub(super) fn check_body(
         &self,
@@ -101,8 +128,12 @@ impl State {
     ) -> Result<ConversationId, Refusal> {
         let is_deletion = body.kind == KIND_DELETION && self.is_change(body);
         let id = match (place, to) {
-            // In a moderated room, members may still delete their own messages.
-            (Err(Refusal::NotAllowed), Target::Conversation(id)) if is_deletion => id,
+            // In a moderated room or with a deleted user, members may still delete their messages.
+            (Err(Refusal::NotAllowed | Refusal::NoSuchUser), Target::Conversation(id))
+                if is_deletion =>
+            {
+                id
+            }
             (place, _) => place?,
         };
         if !fits(body) {
@@ -154,10 +185,12 @@ impl State {
 
     /// Appends messages to their direct conversation.
     pub(super) fn append(&mut self, changes: &mut Changes, run: Run) {
+        let bytes = self.count_run(changes, &run);
         let is_news = !run.bodies.iter().all(|body| self.is_change(body));
         let Some(room) = self.conversations.get_mut(&run.conversation) else { return };
         let last_seq = run.last_seq();
         room.row.last_seq = last_seq;
+        room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
         if self.meta.format >= ROOMS_FORMAT && is_news {
             room.row.last_at_ms = self.meta.last_at_ms;
         }
@@ -237,13 +270,16 @@ impl State {
                 if room.row.members.binary_search(&sender).is_err() {
                     return Err(Refusal::NotMember);
                 }
+                if !room.row.members.iter().all(|member| self.exists(*member)) {
+                    return Err(Refusal::NoSuchUser);
+                }
                 let away = self.remote_member(id);
                 let open = away.is_none_or(|away| self.link_of(away).is_some_and(Link::is_open));
                 return if open { Ok(id) } else { Err(Refusal::NotLinked) };
             }
             Target::User(other) => other,
         };
-        if !self.users.contains_key(&other) {
+        if !self.exists(other) {
             return Err(Refusal::NoSuchUser);
         }
         if !self.is_local(other) && !self.link_of(other).is_some_and(Link::is_open) {
@@ -265,7 +301,7 @@ impl State {
         let id = ConversationId::new(0, self.meta.last_conversation);
         let mut members = vec![sender.min(other), sender.max(other)];
         members.dedup();
-        let row = Conversation { id, members, last_seq: 0, last_at_ms: 0, trail: Vec::new() };
+        let row = Conversation { id, members, ..Conversation::default() };
         self.add_conversation(row);
         changes.conversations.insert(id);
         changes.events.push(Event::Opened { conversation: id });

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 /// Highest format of the replicated state that this build can apply.
-pub const FORMAT: u32 = 3;
+pub const FORMAT: u32 = 4;
 /// Format of a new cluster. It stays 1, so that a log always gives the same state; the leader then
 /// raises the format.
 const FIRST_FORMAT: u32 = 1;
@@ -21,6 +21,8 @@ const FIRST_FORMAT: u32 = 1;
 pub const ROOMS_FORMAT: u32 = 2;
 /// The format from which on messages can be edited, deleted and reacted to.
 pub const EDITS_FORMAT: u32 = 3;
+/// The format from which on there are user administration, bots, tokens, hooks and retention.
+pub const ADMIN_FORMAT: u32 = 4;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,9 +104,11 @@ impl State {
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
                 Command::Invite(invitation) => self.invite(at_ms, *invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),
+                Command::Space(command) => self.change_space(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
                 Command::SetFormat(format) => self.set_format(at_ms, *format),
                 Command::ChangeRoom(order) => self.change_room(&mut changes, order),
+                Command::Account(command) => self.apply_to_account(&mut changes, command),
                 Command::ObserveCluster(hear) => self.observe_cluster(&mut changes, at_ms, hear),
                 Command::Forget { cluster, heard_ms } => {
                     self.forget(&mut changes, *cluster, *heard_ms);
@@ -132,14 +136,7 @@ impl State {
     pub fn load(&mut self, row: Write) {
         match row {
             Write::Meta(meta) => self.meta = meta,
-            Write::User(user) => {
-                if self.is_local(user.id) {
-                    self.names.insert(user.name.clone(), user.id);
-                } else {
-                    self.away.insert((user.id.cluster, user.name.clone()), user.id);
-                }
-                self.users.insert(user.id, user);
-            }
+            Write::User(user) => self.index_user(user),
             Write::Device(row) => {
                 self.owned.entry(row.user).or_default().insert(row.id);
                 self.devices.insert(row.id, Device { row, sent: BTreeMap::new() });
@@ -338,6 +335,7 @@ impl State {
     fn set_format(&mut self, at_ms: u64, format: u32) {
         // A server stops before it applies a format that it does not know.
         if format > self.meta.format {
+            self.begin_counting(format);
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
         }

@@ -6,6 +6,7 @@ use super::link::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use super::message::Run;
 use super::name::{RoomName, UserName};
 use super::refusal::Refusal;
+use super::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
 use bytes::Bytes;
 
 /// A row of the replicated state, or data that only the store keeps: [`Write::History`],
@@ -67,6 +68,7 @@ pub struct Meta {
     /// Invitations that have not expired, in order of creation: at most
     /// [`crate::limits::INVITATIONS`] unused ones and as many used ones.
     pub invitations: Vec<Invitation>,
+    pub space: ClusterSpace,
 }
 
 /// Who may register.
@@ -109,12 +111,89 @@ pub struct User {
     pub id: UserId,
     /// Unique within the user's cluster.
     pub name: UserName,
-    /// Argon2id PHC string; empty for a user of another cluster.
+    /// Argon2id PHC string; empty for users of other clusters, and for bots with only hooks.
     pub password_hash: String,
     /// Milliseconds of UNIX time.
     pub registered_at_ms: u64,
     /// Number of password changes.
     pub passwords: u64,
+    pub account: Account,
+    pub space: UserSpace,
+}
+
+impl User {
+    /// A user without a password.
+    #[must_use]
+    pub fn new(id: UserId, name: UserName, registered_at_ms: u64) -> Self {
+        let (password_hash, account) = (String::new(), Account::default());
+        Self {
+            id,
+            name,
+            password_hash,
+            registered_at_ms,
+            passwords: 0,
+            account,
+            space: UserSpace::default(),
+        }
+    }
+
+    #[must_use]
+    pub fn is_active(&self) -> bool {
+        self.account.status == UserStatus::Active
+    }
+
+    /// False if the name is only a placeholder, by which nobody finds the user.
+    #[must_use]
+    pub const fn has_name(&self) -> bool {
+        matches!(self.account.status, UserStatus::Active | UserStatus::Disabled)
+    }
+
+    /// What is left of a user who has lost the name.
+    pub(super) fn without_name(&self, status: UserStatus) -> Self {
+        let name = UserName::placeholder(status, self.id.number);
+        let account = Account { status, ..Account::default() };
+        Self { account, ..Self::new(self.id, name, self.registered_at_ms) }
+    }
+}
+
+/// The part of a user's row that is at its default before [`super::state::ADMIN_FORMAT`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Account {
+    pub status: UserStatus,
+    /// A program, which an administrator has added.
+    pub bot: bool,
+    /// May give administrators' commands.
+    pub operator: bool,
+    /// Number of changes by administrators, so that a repeated one is not applied over a later one.
+    pub version: u64,
+    /// Up to when the user has read, in milliseconds of UNIX time, as IRC clients have said it. The
+    /// one that moved last is at the end.
+    pub read_times: Vec<(ConversationId, u64)>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum UserStatus {
+    #[default]
+    Active,
+    Disabled,
+    Deleted,
+    /// A user of another cluster whose name went to somebody else. The new one is not known yet.
+    Renamed,
+}
+
+impl UserStatus {
+    pub const ALL: [Self; 4] = [Self::Active, Self::Disabled, Self::Deleted, Self::Renamed];
+
+    /// The word in output and documents.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Disabled => "disabled",
+            Self::Deleted => "deleted",
+            Self::Renamed => "renamed",
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,9 +216,50 @@ pub struct Device {
     pub seen_at_ms: u64,
     /// A revoked device can log in only with the password.
     pub revoked: bool,
+    /// The log index up to which the device got its messages over IRC; 0 if it never did.
+    pub replayed: u64,
+    /// Set if the device was created with its token instead of by a login.
+    pub token: Option<Box<Token>>,
+}
+
+/// What a token for a bot, a webhook or an IRC client is for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Token {
+    /// One line of at most [`super::tokens::LABEL_BYTES`].
+    pub label: String,
+    /// An IRC client with this token is not sent what it has missed.
+    pub no_replay: bool,
+    /// Set for a webhook, which only posts into this room and cannot log in.
+    pub hook: Option<ConversationId>,
+    /// A webhook's last posts, oldest first.
+    pub posts: Vec<RecentPost>,
+}
+
+/// What a hook remembers of a [`super::command::HookPost`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RecentPost {
+    pub id: u64,
+    pub subject: u64,
+    pub key: u64,
+    /// Log time, in milliseconds of UNIX time.
+    pub at_ms: u64,
+    /// The end of its window; 0 once there is a later post about the subject.
+    pub until_ms: u64,
 }
 
 impl Device {
+    /// The room of a webhook; `None` for any other device.
+    #[must_use]
+    pub fn hook(&self) -> Option<ConversationId> {
+        self.token.as_ref()?.hook
+    }
+
+    /// Empty if the device has none.
+    #[must_use]
+    pub fn label(&self) -> &str {
+        self.token.as_ref().map_or("", |token| &token.label)
+    }
+
     /// A device of a user of another cluster. It is revoked, because it never logs in here.
     #[must_use]
     pub fn elsewhere(id: DeviceId, user: UserId, at_ms: u64) -> Self {
@@ -153,6 +273,8 @@ impl Device {
             session: LoginId::default(),
             seen_at_ms: at_ms,
             revoked: true,
+            replayed: 0,
+            token: None,
         }
     }
 }
@@ -166,7 +288,7 @@ pub enum Kind {
 }
 
 /// A direct conversation without its messages.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Conversation {
     pub id: ConversationId,
     /// Sorted, without duplicates.
@@ -179,6 +301,7 @@ pub struct Conversation {
     /// In a conversation with a user of another cluster: the messages that their recipient has not
     /// read, in order of seq; at most [`crate::limits::UNSEEN_RUNS`] stretches.
     pub trail: Vec<UnseenRun>,
+    pub space: HistorySpace,
 }
 
 /// A room without its members and messages.
@@ -199,6 +322,8 @@ pub struct Room {
     pub default: bool,
     /// Nobody may write or join.
     pub archived: bool,
+    /// All members may set the topic, not only moderators.
+    pub open_topic: bool,
     /// New members see the history from this seq on; `None`: only from their joining on.
     pub shared_from: Option<u64>,
     /// Number of changes of the fields above, so that a repeated change is not applied over a later
@@ -220,6 +345,11 @@ pub struct Room {
     pub shared: Vec<LinkNumber>,
     /// Set if this is such a copy.
     pub original: Option<OriginalRoom>,
+    /// Milliseconds of UNIX time; 0 in copies, and in rooms from earlier formats.
+    pub created_at_ms: u64,
+    /// Who set the topic and when, if known. User number 0 is an administrator.
+    pub topic_set: Option<(UserId, u64)>,
+    pub space: HistorySpace,
 }
 
 /// The room in another cluster of which this cluster has a copy.
@@ -271,6 +401,8 @@ pub struct RoomMember {
     pub user: UserId,
     pub role: RoomRole,
     pub notify: Notify,
+    /// May write although the room is moderated.
+    pub voiced: bool,
     /// Seq at which they joined.
     pub since: u64,
     /// Seq of the first message that they may see.
@@ -311,6 +443,7 @@ pub struct Sent {
     pub refusals: Vec<(u64, Refusal)>,
     /// Messages for rooms of other clusters that have no place there; at most `limits::UNPLACED`.
     pub unplaced: Vec<Unplaced>,
+    pub space: DeviceSpace,
 }
 
 /// Messages of a device with consecutive numbers that this cluster has accepted for a room of

@@ -98,6 +98,9 @@ impl From<crate::client::ClientError> for Failure {
         let hint = match &error {
             // The servers do not reveal whether a user exists.
             E::Refused(Refusal::BadCredentials) => ". New here? Add --register",
+            E::Refused(Refusal::DeviceTaken) => {
+                ", who had this name before. `rustchat logout --user NAME` removes their data here"
+            }
             _ => "",
         };
         // Keep the message on one line, even if a cluster's name contains a line break.
@@ -141,7 +144,10 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
         R::Version | R::Protocol => Kind::Unavailable,
         R::NameTaken | R::UnknownDevice | R::BadCredentials | R::DeviceTaken => Kind::Auth,
         R::WrongCluster | R::InvitationNeeded | R::InvitationInvalid => Kind::Auth,
-        R::RegistrationClosed => Kind::Auth,
+        R::RegistrationClosed | R::Disabled => Kind::Auth,
+        R::OldServers | R::UserChanged => Kind::Again,
+        R::NoRenamesThere | R::NotBot | R::TooManyTokens | R::OverQuota => Kind::Refused,
+        R::LabelInvalid => Kind::Usage,
     }
 }
 

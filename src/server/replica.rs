@@ -2,6 +2,7 @@
 //! the store and then informs the hub. The only writer of the state.
 
 use super::hub::{Audience, Hub, Posted, SessionEvent};
+use super::integrity::{Integrity, digest};
 use crate::chat::changes::Applied;
 use crate::chat::command::Command;
 use crate::chat::event::Event;
@@ -34,6 +35,7 @@ pub struct StateReader {
     inner: Arc<RwLock<AppliedState>>,
     /// Counts changes that concern other clusters.
     linked: Arc<watch::Sender<u64>>,
+    integrity: Arc<Integrity>,
 }
 
 impl StateReader {
@@ -41,7 +43,7 @@ impl StateReader {
     #[must_use]
     pub fn fixed(state: State, applied: u64) -> Self {
         let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
-        Self { inner, linked: Arc::default() }
+        Self { inner, ..Self::default() }
     }
 
     pub fn read<R>(&self, look: impl FnOnce(&AppliedState) -> R) -> R {
@@ -63,6 +65,10 @@ impl StateReader {
         self.linked.subscribe()
     }
 
+    pub(super) fn integrity(&self) -> &Integrity {
+        &self.integrity
+    }
+
     pub(super) fn write<R>(&self, change: impl FnOnce(&mut AppliedState) -> R) -> R {
         change(&mut self.inner.write().unwrap_or_else(PoisonError::into_inner))
     }
@@ -79,6 +85,7 @@ pub struct Replica {
     past_ms: u64,
     /// The cluster's ID, if this server founds it.
     founding: ClusterId,
+    first_items: Vec<Bytes>,
     /// Apply times of batches of entries.
     times: metrics::Histogram,
 }
@@ -104,6 +111,7 @@ impl Replica {
             cluster_name,
             past_ms: 0,
             founding: ClusterId(rand::random()),
+            first_items: Vec::new(),
             times,
         };
         replica.reload().await?;
@@ -113,6 +121,11 @@ impl Replica {
     /// Sets the cluster's ID, if this server founds it.
     pub fn set_founding_id(&mut self, cluster: ClusterId) {
         self.founding = cluster;
+    }
+
+    /// Sets the commands that follow the founding, if this server founds the cluster.
+    pub fn set_first_commands(&mut self, commands: &[Command]) {
+        self.first_items = commands.iter().map(log::encode_command).collect();
     }
 
     /// Takes the creation time of the server's keys as a lower bound for the current time: the
@@ -126,7 +139,7 @@ impl Replica {
     /// Applies one entry to the state. Nothing is written or published yet.
     fn step(&mut self, entry: &Committed) -> Result<AppliedEntry, StoreError> {
         let index = entry.id.index;
-        let commands = decode(index, &entry.items)?;
+        let commands = decode(index, &entry.items, &self.reader.integrity)?;
         let (mut notes, mut linked) = (Vec::new(), false);
         let applied = self.reader.write(|r| {
             r.applied = index;
@@ -178,10 +191,14 @@ struct AppliedEntry {
 impl Machine for Replica {
     async fn apply(&mut self, entries: Vec<Committed>) -> Result<(), StoreError> {
         let begin = Instant::now();
+        let integrity = Arc::clone(&self.reader.integrity);
         for entry in &entries {
-            let step = self.step(entry)?;
+            let step = integrity.guard(entry.id.index, || self.step(entry))?;
             self.store.commit(self.checkpoint.clone(), step.writes, step.rows).await?;
             self.hub.publish(step.index, step.notes);
+            if digest::is_marked(&entry.items) {
+                digest::capture(&self.reader, &*self.store, self.checkpoint.hash).await;
+            }
             if step.linked {
                 self.reader.linked.send_modify(|count| *count += 1);
             }
@@ -225,6 +242,10 @@ impl Machine for Replica {
         log::encode_command(&Command::InitCluster { cluster, name })
     }
 
+    fn first_items(&self) -> Vec<Bytes> {
+        self.first_items.clone()
+    }
+
     fn format_item(&self, format: u32) -> Bytes {
         log::encode_command(&Command::SetFormat(format))
     }
@@ -245,10 +266,10 @@ impl Machine for Replica {
     }
 }
 
-fn decode(index: u64, items: &[Bytes]) -> Result<Vec<Command>, StoreError> {
+fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Command>, StoreError> {
     let read = |item: &Bytes| {
         log::decode_command(item.clone()).map_err(|error| {
-            StoreError::Corrupt(format!(
+            integrity.poisoned(format!(
                 "entry {index} of the log holds {error}: it was written by a newer program, or \
                  is damaged; it is not skipped, since the servers' states would differ"
             ))
@@ -297,6 +318,7 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
             Event::Attached { device, epoch, .. } => Audience::Attached(*device, *epoch),
             Event::DeviceRefused { device, .. } => Audience::LoggingIn(*device),
             Event::Revoked { device, epoch } => Audience::Revoked(*device, *epoch),
+            Event::ReadTime { user, .. } => Audience::Users(Arc::new(vec![*user])),
             Event::Changed { device, .. }
             | Event::Outcome { device, .. }
             | Event::Repeated { device, .. }

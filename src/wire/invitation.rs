@@ -9,6 +9,15 @@ pub(crate) fn hash(code: &str) -> [u8; 32] {
     *blake3::hash(plain.as_bytes()).as_bytes()
 }
 
+/// Length of an invitation's ID. Codes are longer.
+pub(crate) const ID_DIGITS: usize = 12;
+
+/// What administrators call the invitation whose code has this hash.
+#[must_use]
+pub(crate) fn id(code_hash: [u8; 32]) -> String {
+    blake3::Hash::from_bytes(code_hash).to_hex().chars().take(ID_DIGITS).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::hash;

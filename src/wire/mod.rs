@@ -17,10 +17,12 @@ pub mod probe;
 pub(crate) mod proof;
 pub mod raft;
 pub mod record;
+pub mod space_status;
 pub mod statement;
 pub mod stored;
 
 mod convert;
+mod irc_access;
 mod minimum_rate;
 mod outgoing;
 mod pb;

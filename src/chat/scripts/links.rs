@@ -115,7 +115,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> Command {
             let user = UserId { cluster: other(rng).0, number };
             Command::AddRemoteUser(AddRemoteUser { cluster, user, name: name_of(rng, number) })
         }
-        14..16 => Command::SetLinkFeatures { cluster, features: rng.random_range(0..8) },
+        14..16 => Command::SetLinkFeatures { cluster, features: rng.random_range(0..32) },
         _ => Command::Import(import(rng, state)),
     }
 }
@@ -212,6 +212,10 @@ fn news(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) -> RoomEx
             (original, RoomNews::Refused { device, first_number, count, refusal })
         }
         8 => (own, RoomNews::Written(run(rng, state, theirs))),
+        _ if rng.random_bool(0.3) => {
+            let name = ["", "zoe", "Bad"][rng.random_range(0..3)].to_owned();
+            (own, RoomNews::Renamed { user: if joins { theirs } else { ours }, name })
+        }
         _ => {
             let name = name_of(rng, theirs.number);
             (own, RoomNews::Moved { user: theirs, name, joins, change })

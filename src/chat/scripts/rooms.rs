@@ -32,6 +32,8 @@ pub(crate) fn change(rng: &mut StdRng, state: &State) -> Command {
             RoomAction::Set { setting: setting(rng), version }
         }
         8 => RoomAction::SetNotify(any(rng, &[Notify::All, Notify::Mentions, Notify::Nothing])),
+        18 => RoomAction::Remove { user: links::anyone(rng), reason: any(rng, &TOPICS).to_owned() },
+        19 => RoomAction::SetVoice { user: links::anyone(rng), on: rng.random() },
         9..14 => {
             let role = if rng.random_bool(0.7) { RoomRole::Member } else { RoomRole::None };
             RoomAction::SetRole { user: own, role }
@@ -64,13 +66,14 @@ fn room(rng: &mut StdRng, state: &State) -> ConversationId {
 
 fn setting(rng: &mut StdRng) -> RoomSetting {
     let on = rng.random();
-    match rng.random_range(0..9) {
+    match rng.random_range(0..10) {
         0 => RoomSetting::Name(any(rng, &NAMES).to_owned()),
         1 | 2 => RoomSetting::Topic(any(rng, &TOPICS).to_owned()),
         3 => RoomSetting::Private(on),
         4 => RoomSetting::Moderated(on),
         5 => RoomSetting::SharedHistory(on),
         6 | 7 => RoomSetting::Default(on),
+        8 => RoomSetting::OpenTopic(on),
         _ => RoomSetting::Archived(rng.random_bool(0.3)),
     }
 }

@@ -3,8 +3,9 @@
 
 use super::founded;
 use crate::chat::command::{
-    AddDevice, Advance, Attach, ChangeRoom, Command, Import, ObserveCluster, Register,
-    RemoveDevice, Requester, RoomAction, RoomSetting, Send, SessionRef, SetPassword, Target,
+    AccountCommand, AddDevice, AddToken, Advance, Attach, ChangeRoom, Command, Import,
+    ObserveCluster, Register, RemoveDevice, Requester, RoomAction, RoomSetting, Send, SessionRef,
+    SetPassword, Target,
 };
 use crate::chat::event::{Event, Outcome};
 use crate::chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, UserId};
@@ -13,6 +14,7 @@ use crate::chat::refusal::Refusal::{
     self, DeviceTaken, NoSuchDevice, NotAllowed, NotMember, Overtaken, UnknownDevice,
 };
 use crate::chat::scripts::{CLUSTER, device, user};
+use crate::chat::space::SpaceCommand;
 use crate::chat::state::{FORMAT, State};
 use crate::chat::write::{Invitation, Registration, RoomRole};
 use bytes::Bytes;
@@ -95,6 +97,8 @@ enum Row {
     Recover,
     Hear,
     Import,
+    Account,
+    Space,
 }
 
 /// The next row. Does not compile if a row is missing.
@@ -114,7 +118,9 @@ fn after(row: Row) -> Option<Row> {
         Row::ChangeRoom => Row::Recover,
         Row::Recover => Row::Hear,
         Row::Hear => Row::Import,
-        Row::Import => return None,
+        Row::Import => Row::Account,
+        Row::Account => Row::Space,
+        Row::Space => return None,
     })
 }
 
@@ -133,6 +139,8 @@ fn row(command: &Command) -> Row {
         Command::Marks(_) => Row::Marks,
         Command::SetFormat(_) => Row::SetFormat,
         Command::ChangeRoom(_) => Row::ChangeRoom,
+        Command::Account(_) => Row::Account,
+        Command::Space(_) => Row::Space,
         Command::Recover { .. } => Row::Recover,
         Command::ObserveCluster(_) => Row::Hear,
         // All about an unknown cluster.
@@ -159,7 +167,9 @@ fn expected(row: Row) -> [Does; 7] {
         Row::Recover | Row::Hear => all(It),
         Row::Import => all(Nothing),
         // Proposed by administrators, on the server's own machine.
-        Row::SetRegistration | Row::Invite => all(It),
+        Row::SetRegistration | Row::Invite | Row::Space => all(It),
+        // Adds a token for Alice.
+        Row::Account => [unknown, unknown, Nothing, unknown, It, unknown, unknown],
         // With a new name and the actor's device.
         Row::Register => [It, taken, taken, taken, taken, taken, taken],
         // Proposed after the password was verified, which brings a revoked device back.
@@ -244,12 +254,11 @@ fn command(row: Row, actor: Actor) -> Command {
         Row::Marks => {
             Command::Marks(vec![Advance { user, conversation: TALK, delivered: 2, read: 2 }])
         }
+        Row::Account => add_token(Requester::User { user, by }, change),
+        Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),
         Row::SetFormat => Command::SetFormat(FORMAT),
         Row::ChangeRoom => set_topic(Requester::User { user, by }, change),
-        Row::Hear => {
-            let (name, address) = ("east".to_owned(), "127.0.0.1:7101".to_owned());
-            Command::ObserveCluster(ObserveCluster { cluster: EAST, name, key: [1; 32], address })
-        }
+        Row::Hear => observe_east(),
         Row::Import => {
             let (generation, first, before) = (1, 1, [0; 32]);
             Command::Import(Import { cluster: EAST, generation, first, before, items: vec![] })
@@ -314,6 +323,18 @@ fn state() -> State {
     );
     assert_eq!(state.conversation(TALK).unwrap().row.last_seq, 2);
     state
+}
+
+fn observe_east() -> Command {
+    let (name, address) = ("east".to_owned(), "127.0.0.1:7101".to_owned());
+    Command::ObserveCluster(ObserveCluster { cluster: EAST, name, key: [1; 32], address })
+}
+
+fn add_token(by: Requester, change: ChangeId) -> Command {
+    let (user, device, token_hash, label) = (user(1), device(77), [77; 32], String::new());
+    let add =
+        AddToken { by, change, user, device, token_hash, label, no_replay: false, hook: None };
+    Command::Account(AccountCommand::AddToken(add))
 }
 
 fn refusal(event: &Event) -> Option<Refusal> {

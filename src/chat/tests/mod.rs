@@ -8,6 +8,7 @@ mod links;
 mod logins;
 mod matrix;
 mod rooms;
+mod users;
 
 use super::command::{Command, Register, Send, Target};
 use super::event::{Event, Outcome};

@@ -2,9 +2,9 @@
 
 use crate::chat::command::{AddRemoteUser, Command};
 use crate::chat::ids::{ClusterId, UserId};
-use crate::chat::link::{KNOWS_EDITS, KNOWS_ROOMS, Link, LinkNumber};
+use crate::chat::link::{KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, Link, LinkNumber};
 use crate::chat::name::UserName;
-use crate::chat::state::{EDITS_FORMAT, ROOMS_FORMAT};
+use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT};
 use crate::federation::{LocalCluster, LocalIdentity, dial, pull_loop, serve};
 use crate::limits;
 use crate::server::backup::succession::is_copy;
@@ -45,7 +45,9 @@ impl LocalCluster for ServerContext {
         let format = self.setup.state.read(|r| r.state.meta().format);
         let rooms = if format >= ROOMS_FORMAT { KNOWS_ROOMS } else { 0 };
         let edits = if format >= EDITS_FORMAT { KNOWS_EDITS } else { 0 };
-        Some(LocalIdentity { cluster, name, generation, node_id, features: rooms | edits })
+        let renames = if format >= ADMIN_FORMAT { KNOWS_RENAMES } else { 0 };
+        let features = rooms | edits | renames;
+        Some(LocalIdentity { cluster, name, generation, node_id, features })
     }
 
     fn keys(&self) -> Option<Arc<NodeKeys>> {

@@ -90,6 +90,7 @@ mod tests {
             members,
             last_seq: 0,
             last_at_ms: 0,
+            space: Default::default(),
             trail: Vec::new(),
         }));
         state.load(Write::Room(Room { id: room, ..Room::default() }));

@@ -36,10 +36,12 @@ impl From<&Command> for Kind {
                 Self::SetRegistration(pb::SetRegistration { registration })
             }
             Command::Invite(invitation) => Self::Invite(invitation.into()),
+            Command::Space(command) => Self::Space(command.into()),
             Command::Send(send) => Self::Send(send.into()),
             Command::Marks(marks) => Self::Marks(pb::AdvanceMarks { marks: each(marks) }),
             Command::SetFormat(format) => Self::RaiseFormat(pb::RaiseFormat { format: *format }),
             Command::ChangeRoom(c) => Self::ChangeRoom(c.into()),
+            Command::Account(a) => Self::Account(a.into()),
             Command::Recover { generation, skip } => {
                 Self::Recover(pb::Recover { generation: *generation, skip: *skip })
             }
@@ -82,6 +84,22 @@ impl From<&Register> for pb::RegisterUser {
             session: bytes_or_empty(&r.session.0),
             invite: r.invite.map(|hash| bytes(&hash)).unwrap_or_default(),
         }
+    }
+}
+
+impl TryFrom<pb::RegisterUser> for Register {
+    type Error = WireError;
+
+    fn try_from(r: pb::RegisterUser) -> Result<Self, WireError> {
+        Ok(Self {
+            name: r.name,
+            password_hash: r.password_hash,
+            device: device(&r.device)?,
+            token_hash: fixed(&r.token_hash, "token hash")?,
+            device_key: own(&r.device_key),
+            session: login(&r.session)?,
+            invite: fixed_or_none(&r.invite, "invitation")?,
+        })
     }
 }
 
@@ -140,15 +158,7 @@ impl TryFrom<pb::Command> for Command {
     fn try_from(command: pb::Command) -> Result<Self, WireError> {
         Ok(match command.command.ok_or(WireError::Unknown("command"))? {
             Kind::Found(f) => Self::InitCluster { cluster: cluster(&f.cluster)?, name: f.name },
-            Kind::Register(r) => Self::Register(Register {
-                name: r.name,
-                password_hash: r.password_hash,
-                device: device(&r.device)?,
-                token_hash: fixed(&r.token_hash, "token hash")?,
-                device_key: own(&r.device_key),
-                session: login(&r.session)?,
-                invite: fixed_or_none(&r.invite, "invitation")?,
-            }),
+            Kind::Register(r) => Self::Register(r.try_into()?),
             Kind::AddDevice(a) => Self::AddDevice(AddDevice {
                 user: user(a.user)?,
                 device: device(&a.device)?,
@@ -185,6 +195,7 @@ impl TryFrom<pb::Command> for Command {
             Kind::SetFormat(_) => return Err(WireError::Unknown("command")),
             Kind::RaiseFormat(f) => Self::SetFormat(f.format),
             Kind::ChangeRoom(c) => Self::ChangeRoom(c.try_into()?),
+            Kind::Account(a) => Self::Account(a.try_into()?),
             Kind::Hear(hear) => Self::ObserveCluster(hear.try_into()?),
             Kind::Forget(f) => Self::Forget { cluster: cluster(&f.cluster)?, heard_ms: f.heard_ms },
             Kind::Trust(trusting) => Self::Trust(trusting.try_into()?),
@@ -201,6 +212,7 @@ impl TryFrom<pb::Command> for Command {
             Kind::LinkFeatures(f) => {
                 Self::SetLinkFeatures { cluster: cluster(&f.cluster)?, features: f.features }
             }
+            Kind::Space(command) => Self::Space(command.try_into()?),
             Kind::Recover(r) => Self::Recover { generation: r.generation, skip: r.skip },
         })
     }

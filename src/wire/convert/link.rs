@@ -129,6 +129,9 @@ impl From<&RoomExport> for pb::ExportedRoom {
                 })
             }
             RoomNews::Written(run) => News::Written(run.into()),
+            RoomNews::Renamed { user, name } => {
+                News::Renamed(pb::RenamedUser { user: Some(user.into()), name: name.clone() })
+            }
             RoomNews::Moved { user, name, joins, change } => News::Moved(pb::RoomMove {
                 user: Some(user.into()),
                 name: name.clone(),
@@ -168,6 +171,7 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
                 refusal: refusal(r.code)?,
             },
             News::Written(run) => RoomNews::Written(run.try_into()?),
+            News::Renamed(r) => RoomNews::Renamed { user: user(r.user)?, name: r.name },
             News::Moved(m) => RoomNews::Moved {
                 user: user(m.user)?,
                 name: m.name,

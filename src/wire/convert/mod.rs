@@ -1,6 +1,7 @@
 //! Converts between the protobuf types and the program's own. Encoding cannot fail. Decoding checks
 //! lengths, ranges and enum values, so that the rest of the program never sees invalid ones.
 
+mod accounts;
 pub(super) mod chat;
 mod client;
 mod command;
@@ -9,6 +10,7 @@ mod presence;
 mod rooms;
 mod rows;
 mod server;
+mod space;
 mod status;
 
 use super::message::ServerAddress;

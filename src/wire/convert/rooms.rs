@@ -1,5 +1,6 @@
 //! Rooms: rows, commands and what clients are told.
 
+use super::space::{or_default, unless_default};
 use super::{bytes, bytes_or_empty, change, fixed_or_zero, need, user};
 use crate::chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::chat::ids::{ConversationId, UserId};
@@ -73,6 +74,11 @@ impl From<&Room> for pb::RoomRow {
                 id: o.id.0,
                 members: o.members,
             }),
+            open_topic: r.open_topic,
+            created_at_ms: r.created_at_ms,
+            topic_by: r.topic_set.map(|(user, _)| (&user).into()),
+            topic_at_ms: r.topic_set.map_or(0, |(_, at_ms)| at_ms),
+            space: unless_default(r.space),
         }
     }
 }
@@ -104,6 +110,10 @@ impl TryFrom<pb::RoomRow> for Room {
                 id: ConversationId(o.id),
                 members: o.members,
             }),
+            open_topic: r.open_topic,
+            created_at_ms: r.created_at_ms,
+            topic_set: r.topic_by.map(UserId::try_from).transpose()?.map(|by| (by, r.topic_at_ms)),
+            space: or_default(r.space),
         })
     }
 }
@@ -120,6 +130,7 @@ impl From<&RoomMember> for pb::RoomMemberRow {
             delivered: m.delivered,
             read: m.read,
             notes_read: m.notes_read,
+            voiced: m.voiced,
             mentions: m.mentions.to_vec(),
             changes: bytes_or_empty(&m.changes.map(|change| change.0).concat()),
         }
@@ -142,6 +153,7 @@ impl TryFrom<pb::RoomMemberRow> for RoomMember {
             delivered: m.delivered,
             read: m.read,
             notes_read: m.notes_read,
+            voiced: m.voiced,
             mentions: m.mentions.into(),
             changes: [change(latest)?, change(before)?],
         })
@@ -167,11 +179,18 @@ impl From<&RoomAction> for pb::RoomAction {
                     RoomSetting::SharedHistory(on) => Action::SharedHistory(*on),
                     RoomSetting::Default(on) => Action::Default(*on),
                     RoomSetting::Archived(on) => Action::Archived(*on),
+                    RoomSetting::OpenTopic(on) => Action::OpenTopic(*on),
                 }
             }
             RoomAction::SetRole { user, role } => {
                 let user = (*user != UserId::default()).then(|| user.into());
                 Action::Role(pb::RoleChange { user, role: role_number(*role) })
+            }
+            RoomAction::Remove { user, reason } => {
+                Action::Remove(pb::RoomRemoval { user: Some(user.into()), reason: reason.clone() })
+            }
+            RoomAction::SetVoice { user, on } => {
+                Action::Voice(pb::VoiceChange { user: Some(user.into()), on: *on })
             }
             RoomAction::SetNotify(notify) => Action::Notify(notify_number(*notify)),
         };
@@ -200,17 +219,38 @@ impl TryFrom<pb::RoomAction> for RoomAction {
             Action::SharedHistory(on) => RoomSetting::SharedHistory(on),
             Action::Default(on) => RoomSetting::Default(on),
             Action::Archived(on) => RoomSetting::Archived(on),
+            Action::OpenTopic(on) => RoomSetting::OpenTopic(on),
+            Action::Remove(r) => return Ok(Self::Remove { user: user(r.user)?, reason: r.reason }),
+            Action::Voice(v) => return Ok(Self::SetVoice { user: user(v.user)?, on: v.on }),
         };
         Ok(Self::Set { setting, version })
     }
 }
 
+/// Both are unset for an administrator.
+pub(super) fn requester_fields(by: &Requester) -> (Option<pb::UserId>, Option<pb::Speaker>) {
+    match by {
+        Requester::User { user, by } => (Some(user.into()), Some(by.into())),
+        Requester::Operator => (None, None),
+    }
+}
+
+pub(super) fn requester(
+    user: Option<pb::UserId>,
+    by: Option<pb::Speaker>,
+) -> Result<Requester, WireError> {
+    match (user, by) {
+        (Some(user), Some(by)) => {
+            Ok(Requester::User { user: UserId::try_from(user)?, by: by.try_into()? })
+        }
+        (None, None) => Ok(Requester::Operator),
+        _ => Err(WireError::Field("speaker")),
+    }
+}
+
 impl From<&ChangeRoom> for pb::ChangeRoomAs {
     fn from(c: &ChangeRoom) -> Self {
-        let (user, by) = match &c.by {
-            Requester::User { user, by } => (Some(user.into()), Some(by.into())),
-            Requester::Operator => (None, None),
-        };
+        let (user, by) = requester_fields(&c.by);
         Self {
             user,
             by,
@@ -225,15 +265,8 @@ impl TryFrom<pb::ChangeRoomAs> for ChangeRoom {
     type Error = WireError;
 
     fn try_from(c: pb::ChangeRoomAs) -> Result<Self, WireError> {
-        let by = match (c.user, c.by) {
-            (Some(user), Some(by)) => {
-                Requester::User { user: UserId::try_from(user)?, by: by.try_into()? }
-            }
-            (None, None) => Requester::Operator,
-            _ => return Err(WireError::Field("speaker")),
-        };
         Ok(Self {
-            by,
+            by: requester(c.user, c.by)?,
             change: change(&c.change)?,
             room: ConversationId(c.room),
             action: need(c.action, "change of a room")?.try_into()?,

@@ -1,7 +1,9 @@
 //! Rows of the store.
 
+use super::accounts::account_row;
 use super::chat::{kind, kind_number, refusal};
 use super::command::{own, registration, registration_number};
+use super::space::{or_default, unless_default};
 use super::{
     all, bytes, bytes_or_empty, cluster_or_zero, clusters_from, clusters_to, device, each, fixed,
     group, login, range, user,
@@ -27,6 +29,7 @@ impl From<&Meta> for pb::MetaRow {
             registration: registration_number(m.registration),
             invitations: each(&m.invitations),
             format_since_ms: m.format_since_ms,
+            space: unless_default(m.space),
         }
     }
 }
@@ -48,6 +51,7 @@ impl TryFrom<pb::MetaRow> for Meta {
             former: clusters_from(&m.former)?,
             registration: registration(m.registration)?,
             invitations: all(m.invitations)?,
+            space: or_default(m.space),
         })
     }
 }
@@ -60,6 +64,8 @@ impl From<&User> for pb::UserRow {
             password_hash: u.password_hash.clone(),
             registered_at_ms: u.registered_at_ms,
             passwords: u.passwords,
+            account: account_row(&u.account),
+            space: unless_default(u.space),
         }
     }
 }
@@ -74,6 +80,8 @@ impl TryFrom<pb::UserRow> for User {
             password_hash: u.password_hash,
             registered_at_ms: u.registered_at_ms,
             passwords: u.passwords,
+            account: u.account.unwrap_or_default().try_into()?,
+            space: or_default(u.space),
         })
     }
 }
@@ -90,6 +98,8 @@ impl From<&Device> for pb::DeviceRow {
             session: bytes_or_empty(&d.session.0),
             seen_at_ms: d.seen_at_ms,
             revoked: d.revoked,
+            replayed: d.replayed,
+            token: d.token.as_deref().map(Into::into),
         }
     }
 }
@@ -108,6 +118,8 @@ impl TryFrom<pb::DeviceRow> for Device {
             session: login(&d.session)?,
             seen_at_ms: d.seen_at_ms,
             revoked: d.revoked,
+            replayed: d.replayed,
+            token: d.token.map(|token| Box::new(token.into())),
         })
     }
 }
@@ -122,6 +134,7 @@ impl From<&Conversation> for pb::ConversationRow {
             title: String::new(),
             trail: each(&c.trail),
             last_at_ms: c.last_at_ms,
+            space: unless_default(c.space),
         }
     }
 }
@@ -139,6 +152,7 @@ impl TryFrom<pb::ConversationRow> for Conversation {
             last_seq: c.last_seq,
             last_at_ms: c.last_at_ms,
             trail: all(c.trail)?,
+            space: or_default(c.space),
         })
     }
 }
@@ -216,6 +230,7 @@ impl From<&Sent> for pb::SentRow {
             last_number: s.last_number,
             refusals: each(&s.refusals),
             unplaced: each(&s.unplaced),
+            space: unless_default(s.space),
         }
     }
 }
@@ -230,6 +245,7 @@ impl TryFrom<pb::SentRow> for Sent {
             last_number: s.last_number,
             refusals: all(s.refusals)?,
             unplaced: all(s.unplaced)?,
+            space: or_default(s.space),
         })
     }
 }

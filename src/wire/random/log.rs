@@ -5,8 +5,9 @@ use super::{
     text, user,
 };
 use crate::chat::command::{
-    AddDevice, AddRemoteUser, Advance, Attach, Command, Import, ObserveCluster, Register,
-    RemoveDevice, Send, SessionRef, SetPassword, TrustCluster,
+    AccountCommand, AddDevice, AddRemoteUser, AddToken, Advance, Attach, ChangeUser, Command,
+    Erase, HookPost, Import, ObserveCluster, Register, RemoveDevice, Send, SessionRef, SetPassword,
+    TrustCluster, UserAction,
 };
 use crate::chat::ids::{ChangeId, LoginId};
 use crate::chat::link::{
@@ -88,7 +89,51 @@ pub(crate) fn command(rng: &mut StdRng) -> Command {
         }),
         11 => link_command(rng),
         12 => Command::ChangeRoom(rooms::change(rng)),
+        13 => Command::Account(account_command(rng)),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
+    }
+}
+
+fn account_command(rng: &mut StdRng) -> AccountCommand {
+    let (user, device, conversation) = (user(rng), device(rng), conversation(rng));
+    let (version, change, token_hash) = (rng.random(), ChangeId(rng.random()), rng.random());
+    match rng.random_range(0..10) {
+        0 => AccountCommand::AddBot { name: text(rng), after: rng.random() },
+        1 => {
+            let messages = list(rng, 0, body).iter().filter_map(|body| body.refers_to).collect();
+            AccountCommand::Erase(Erase { user, version, change, device, conversation, messages })
+        }
+        2 => AccountCommand::RevokeInvitation(rng.random()),
+        3 => AccountCommand::AddToken(AddToken {
+            by: rooms::change(rng).by,
+            change,
+            user,
+            device,
+            token_hash,
+            label: text(rng),
+            no_replay: rng.random(),
+            hook: some(rng, self::conversation),
+        }),
+        4 => {
+            let ((id, subject, key, window_ms), bodies) = (rng.random(), list(rng, 0, body));
+            let post = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
+            AccountCommand::HookPost(post)
+        }
+        5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, rng.random()))),
+        6 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random() },
+        _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: user_action(rng) }),
+    }
+}
+
+fn user_action(rng: &mut StdRng) -> UserAction {
+    match rng.random_range(0..7) {
+        0 => UserAction::Disable,
+        1 => UserAction::Enable,
+        2 => UserAction::Delete,
+        3 => UserAction::Rename(text(rng)),
+        4 => UserAction::ResetPassword { password_hash: text(rng), keep_devices: rng.random() },
+        5 => UserAction::Revoke(list(rng, 0, device)),
+        _ => UserAction::SetOperator(rng.random()),
     }
 }
 
@@ -210,6 +255,52 @@ fn meta(rng: &mut StdRng) -> Meta {
         former: list(rng, 0, cluster),
         registration: registration(rng),
         invitations: list(rng, 0, invitation),
+        space: Default::default(),
+    }
+}
+
+fn user_row(rng: &mut StdRng) -> write::User {
+    let account = |rng: &mut StdRng| write::Account {
+        status: write::UserStatus::ALL[rng.random_range(0..4)],
+        bot: rng.random(),
+        operator: rng.random(),
+        version: rng.random(),
+        read_times: list(rng, 0, |rng| (conversation(rng), rng.random())),
+    };
+    write::User {
+        id: user(rng),
+        name: UserName::exact("alice.b-2").unwrap(),
+        password_hash: text(rng),
+        registered_at_ms: rng.random(),
+        passwords: rng.random(),
+        account: some(rng, account).unwrap_or_default(),
+        space: Default::default(),
+    }
+}
+
+fn device_row(rng: &mut StdRng) -> write::Device {
+    let post = |rng: &mut StdRng| {
+        let (id, subject, key, at_ms, until_ms) = rng.random();
+        write::RecentPost { id, subject, key, at_ms, until_ms }
+    };
+    let token = |rng: &mut StdRng| write::Token {
+        label: text(rng),
+        no_replay: rng.random(),
+        hook: some(rng, conversation),
+        posts: list(rng, 0, post),
+    };
+    write::Device {
+        id: device(rng),
+        user: user(rng),
+        token_hash: rng.random(),
+        key: blob(rng, 20),
+        added_at_ms: rng.random(),
+        epoch: rng.random(),
+        session: some(rng, |rng| LoginId(rng.random())).unwrap_or_default(),
+        seen_at_ms: rng.random(),
+        revoked: rng.random(),
+        replayed: rng.random(),
+        token: some(rng, token).map(Box::new),
     }
 }
 
@@ -217,30 +308,15 @@ pub(crate) fn write(rng: &mut StdRng) -> Write {
     let (user, device, conversation) = (user(rng), device(rng), conversation(rng));
     match rng.random_range(0..12) {
         0 => Write::Meta(meta(rng)),
-        1 => Write::User(write::User {
-            id: user,
-            name: UserName::exact("alice.b-2").unwrap(),
-            password_hash: text(rng),
-            registered_at_ms: rng.random(),
-            passwords: rng.random(),
-        }),
-        2 => Write::Device(write::Device {
-            id: device,
-            user,
-            token_hash: rng.random(),
-            key: blob(rng, 20),
-            added_at_ms: rng.random(),
-            epoch: rng.random(),
-            session: some(rng, |rng| LoginId(rng.random())).unwrap_or_default(),
-            seen_at_ms: rng.random(),
-            revoked: rng.random(),
-        }),
+        1 => Write::User(user_row(rng)),
+        2 => Write::Device(device_row(rng)),
         3 => Write::Conversation(write::Conversation {
             id: conversation,
             members: list(rng, 0, self::user),
             last_seq: rng.random(),
             last_at_ms: rng.random(),
             trail: list(rng, 0, stretch),
+            space: Default::default(),
         }),
         4 => {
             let (delivered, read) = (rng.random(), rng.random());
@@ -252,6 +328,7 @@ pub(crate) fn write(rng: &mut StdRng) -> Write {
             last_number: rng.random(),
             refusals: list(rng, 0, |rng| (rng.random(), refusal(rng))),
             unplaced: list(rng, 0, unplaced),
+            space: Default::default(),
         }),
         7 => Write::Link(link(rng)),
         9 => Write::Room(rooms::room(rng)),

@@ -21,19 +21,20 @@ fn notify(rng: &mut StdRng) -> Notify {
 }
 
 fn setting(rng: &mut StdRng) -> RoomSetting {
-    match rng.random_range(0..7) {
+    match rng.random_range(0..8) {
         0 => RoomSetting::Name(text(rng)),
         1 => RoomSetting::Topic(text(rng)),
         2 => RoomSetting::Private(rng.random()),
         3 => RoomSetting::Moderated(rng.random()),
         4 => RoomSetting::SharedHistory(rng.random()),
         5 => RoomSetting::Default(rng.random()),
+        6 => RoomSetting::OpenTopic(rng.random()),
         _ => RoomSetting::Archived(rng.random()),
     }
 }
 
 pub(super) fn action(rng: &mut StdRng) -> RoomAction {
-    match rng.random_range(0..4) {
+    match rng.random_range(0..6) {
         0 => RoomAction::Create { name: text(rng), topic: text(rng), private: rng.random() },
         1 => RoomAction::Set { setting: setting(rng), version: rng.random() },
         // The default user is the one who asks.
@@ -41,6 +42,8 @@ pub(super) fn action(rng: &mut StdRng) -> RoomAction {
             let user: UserId = some(rng, user).unwrap_or_default();
             RoomAction::SetRole { user, role: role(rng) }
         }
+        3 => RoomAction::Remove { user: user(rng), reason: text(rng) },
+        4 => RoomAction::SetVoice { user: user(rng), on: rng.random() },
         _ => RoomAction::SetNotify(notify(rng)),
     }
 }
@@ -73,6 +76,10 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         recent_notes: list(rng, 0, number),
         all_mentions: list(rng, 0, number),
         shared: list(rng, 0, number),
+        open_topic: rng.random(),
+        created_at_ms: rng.random(),
+        topic_set: some(rng, |rng| (user(rng), rng.random())),
+        space: Default::default(),
         original: some(rng, |rng| OriginalRoom {
             link: number(rng),
             id: conversation(rng),
@@ -83,6 +90,7 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
 
 pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
     RoomMember {
+        voiced: rng.random(),
         room: conversation(rng),
         user: user(rng),
         role: role(rng),
@@ -118,6 +126,7 @@ pub(super) fn news(rng: &mut StdRng) -> RoomExport {
             refusal: refusal(rng),
         },
         4 => RoomNews::Written(run(rng)),
+        _ if rng.random() => RoomNews::Renamed { user, name: text(rng) },
         _ => RoomNews::Moved { user, name: text(rng), joins: rng.random(), change },
     };
     RoomExport { began_ms: rng.random(), room: conversation(rng), news }

@@ -2,6 +2,7 @@
 //! messages in the same order, and each message once.
 
 mod rules;
+mod users;
 
 use super::crossing::{USERS, World};
 use super::orders::restored;

@@ -356,7 +356,7 @@ fn a_guest_cluster_writes_and_moves_only_its_own_users() {
         RoomNews::Written(Run { bodies: vec![note], ..run(guest, "") }),
         RoomNews::Written(Run { device: device_of(1, 1), ..run(guest, "from a device here") }),
         moved(west.user(1), "user1"),
-        moved(guest, "another"),
+        moved(guest, "No name"),
     ];
     for news in bad {
         assert_eq!(hears(&mut west, &east, ops, news), 1);

@@ -1,0 +1,90 @@
+//! Deletes the messages of a user who is about to be deleted. The state does not know messages, so
+//! a server finds them in the history. Apply writes ordinary deletions in the user's name, which
+//! reach stores, clients and linked clusters like any other.
+
+use super::changes::Changes;
+use super::command::Erase;
+use super::ids::{ConversationId, DeviceId, UserId};
+use super::message::Body;
+use super::refusal::Refusal;
+use super::state::State;
+use super::write::{Device, UserStatus};
+use std::collections::BTreeSet;
+
+impl State {
+    /// The conversations and rooms in which a user may have written, also by a hook.
+    #[must_use]
+    pub fn ever_in(&self, user: UserId) -> BTreeSet<ConversationId> {
+        let direct = self.conversations_of(user).map(|direct| direct.row.id);
+        let rooms = self.rooms.values().filter(|room| room.member(user).is_some());
+        let hooks = self.devices_of(user).filter_map(|known| known.row.hook());
+        direct.chain(rooms.map(|room| room.row.id)).chain(hooks).collect()
+    }
+
+    /// The device that has sent a user's earlier [`Erase`] commands: revoked, and never logged in.
+    /// One of the user's own would lose its count of send numbers.
+    #[must_use]
+    pub fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
+        let mut rows = self.devices_of(user).map(|known| &known.row);
+        rows.find(|row| row.revoked && row.epoch == 0).map(|row| row.id)
+    }
+
+    /// Checks whether a user's messages in a conversation can be deleted from here.
+    pub fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
+        if !self.has_edits_everywhere(id) {
+            return Err(Refusal::NoEditsThere);
+        }
+        match self.room(id) {
+            // The room's own cluster decides, as for any deletion by a member.
+            Some(_) if self.is_copy(id) => match self.may_post(user, id) {
+                Err(Refusal::NotAllowed) => Ok(()),
+                result => result,
+            },
+            Some(_) => Ok(()),
+            None => self.markers(user, id).map(drop).ok_or(Refusal::NotMember),
+        }
+    }
+
+    /// The result of a command as far as the state shows it; `None` while it can still be applied.
+    #[must_use]
+    pub fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
+        let known = self.device(erase.device).filter(|known| known.row.user == erase.user);
+        if known.is_some_and(|known| known.row.session.0 == erase.change.0) {
+            return Some(Ok(()));
+        }
+        self.check_erase(erase).err().map(Err)
+    }
+
+    fn check_erase(&self, erase: &Erase) -> Result<(), Refusal> {
+        let account = &self.local_user(erase.user)?.account;
+        if account.status != UserStatus::Disabled || account.version != erase.version {
+            return Err(Refusal::UserChanged);
+        }
+        if self.device(erase.device).is_some() && self.eraser_of(erase.user) != Some(erase.device) {
+            return Err(Refusal::DeviceTaken);
+        }
+        if erase.messages.iter().any(|message| self.owner(message.device) != Some(erase.user)) {
+            return Err(Refusal::NotAuthor);
+        }
+        self.may_erase(erase.user, erase.conversation)
+    }
+
+    pub(super) fn erase(&mut self, changes: &mut Changes, erase: &Erase) {
+        if self.erase_outcome(erase).is_some() {
+            return;
+        }
+        if self.device(erase.device).is_none() {
+            let row = Device::elsewhere(erase.device, erase.user, self.meta.last_at_ms);
+            self.insert_device(changes, Device { seen_at_ms: 0, ..row });
+        }
+        let known = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));
+        let Some((user, device)) = known else { return };
+        user.account.version = erase.version.saturating_add(1);
+        // Each command stands for one login of the device.
+        device.row.session.0 = erase.change.0;
+        changes.users.insert(erase.user);
+        changes.devices.insert(erase.device);
+        let bodies: Vec<Body> = erase.messages.iter().copied().map(Body::deletion).collect();
+        self.post_as(changes, erase.device, erase.conversation, &bodies);
+    }
+}

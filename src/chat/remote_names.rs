@@ -1,0 +1,59 @@
+//! Tells linked clusters of renamed and deleted users, and follows what they tell.
+
+use super::changes::Changes;
+use super::ids::{ConversationId, UserId};
+use super::imports::Rejected;
+use super::link::{KNOWS_RENAMES, LinkNumber, RoomNews, Trust};
+use super::name::UserName;
+use super::state::{ADMIN_FORMAT, State};
+use super::write::{User, UserStatus};
+
+impl State {
+    /// Exports a user's new name, or with `None` that they were deleted. Any cluster that is or was
+    /// trusted may have looked the old name up.
+    pub(super) fn export_user(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        name: Option<&UserName>,
+    ) {
+        let links = self.links().filter(|link| link.trust != Trust::Seen);
+        let links = links.filter(|link| link.features & KNOWS_RENAMES != 0);
+        for number in links.map(|link| link.number).collect::<Vec<_>>() {
+            let name = name.map(ToString::to_string).unwrap_or_default();
+            let news = RoomNews::Renamed { user, name };
+            self.export_news(changes, (number, ConversationId::default()), news);
+        }
+    }
+
+    /// Renames a user of another cluster, or deletes them if the name is empty.
+    pub(super) fn import_user(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        id: UserId,
+        name: &str,
+    ) -> Result<(), Rejected> {
+        if self.meta.format < ADMIN_FORMAT || !self.is_of(number, id) {
+            return Err(Rejected);
+        }
+        let Some(user) = self.user(id).filter(|_| self.exists(id)).cloned() else { return Ok(()) };
+        if !name.is_empty() {
+            return self.add_user(changes, number, self.meta.last_at_ms, id, name);
+        }
+        self.leave_all_rooms(changes, id);
+        self.put_user(changes, user.without_name(UserStatus::Deleted));
+        Ok(())
+    }
+
+    /// Writes the row of a user of another cluster, who takes the name from anybody who had it.
+    /// That happens when the answer to a lookup overtakes the exports.
+    pub(super) fn name_remote_user(&mut self, changes: &mut Changes, user: User) {
+        let holder = self.away.get(&(user.id.cluster, user.name.clone()));
+        if let Some(holder) = holder.and_then(|id| self.user(*id)).cloned() {
+            self.put_user(changes, holder.without_name(UserStatus::Renamed));
+        }
+        self.tell_rooms_of(changes, user.id);
+        self.put_user(changes, user);
+    }
+}

@@ -1,0 +1,88 @@
+//! Devices that are created with their token instead of by a login: for bots, webhooks and IRC.
+
+use super::account::changed;
+use super::changes::Changes;
+use super::command::{AddToken, Requester};
+use super::ids::DeviceId;
+use super::refusal::Refusal;
+use super::state::{Device, State};
+use super::write::{self, Token};
+use std::collections::BTreeMap;
+
+/// Longest label of a token: it stands in a column of a table.
+pub const LABEL_BYTES: usize = 64;
+/// Most valid tokens of one user. Creating one costs no password check, so nothing else bounds them.
+pub const USER_TOKENS: usize = 256;
+
+impl State {
+    /// The result of a command as far as the state shows it; `None` while it can still be applied.
+    #[must_use]
+    pub fn token_outcome(&self, add: &AddToken) -> Option<Result<(), Refusal>> {
+        match self.device(add.device).map(|known| &known.row) {
+            // A late copy does not bring a revoked token back.
+            Some(row) if row.user == add.user && row.token_hash == add.token_hash => Some(Ok(())),
+            Some(_) => Some(Err(Refusal::DeviceTaken)),
+            None => self.check_token(add).err().map(Err),
+        }
+    }
+
+    fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
+        self.check_admin_format()?;
+        if let Requester::User { by, .. } = add.by {
+            self.speaks_for(by, add.user)?;
+        }
+        let user = self.active_user(add.user)?;
+        if add.label.len() > LABEL_BYTES || add.label.contains(char::is_control) {
+            return Err(Refusal::LabelInvalid);
+        }
+        let is_token = |known: &&Device| known.row.token.is_some() && !known.row.revoked;
+        if self.devices_of(add.user).filter(is_token).count() >= USER_TOKENS {
+            return Err(Refusal::TooManyTokens);
+        }
+        match add.hook {
+            None => Ok(()),
+            Some(_) if add.by != Requester::Operator => Err(Refusal::NotAllowed),
+            Some(_) if !user.account.bot => Err(Refusal::NotBot),
+            Some(room) => self.may_hook(add.user, room),
+        }
+    }
+
+    pub(super) fn add_token(&mut self, changes: &mut Changes, add: &AddToken) {
+        let outcome = self.token_outcome(add);
+        match add.by {
+            Requester::User { by, .. } if self.is_over(by) => return,
+            Requester::User { by, .. } => {
+                changed(changes, by, add.change, outcome.unwrap_or(Ok(())))
+            }
+            Requester::Operator => {}
+        }
+        if outcome.is_none() {
+            let (label, no_replay, hook) = (add.label.clone(), add.no_replay, add.hook);
+            let row = write::Device {
+                token_hash: add.token_hash,
+                seen_at_ms: 0,
+                revoked: false,
+                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new() })),
+                ..write::Device::elsewhere(add.device, add.user, self.meta.last_at_ms)
+            };
+            self.insert_device(changes, row);
+        }
+    }
+
+    /// Adds a device that is not known yet.
+    pub(super) fn insert_device(&mut self, changes: &mut Changes, row: write::Device) {
+        changes.devices.insert(row.id);
+        self.owned.entry(row.user).or_default().insert(row.id);
+        self.devices.insert(row.id, Device { row, sent: BTreeMap::new() });
+    }
+
+    pub(super) fn set_replayed(&mut self, changes: &mut Changes, positions: &[(DeviceId, u64)]) {
+        for &(id, index) in positions {
+            let moves = |known: &&mut Device| !known.row.revoked && known.row.replayed < index;
+            if let Some(known) = self.devices.get_mut(&id).filter(moves) {
+                known.row.replayed = index;
+                changes.devices.insert(id);
+            }
+        }
+    }
+}
