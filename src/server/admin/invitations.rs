@@ -1,0 +1,69 @@
+//! Lists and revokes invitations. Servers have no codes, so an invitation's ID is the start of its
+//! code's hash.
+
+use super::caller::Operator;
+use super::propose::current_node;
+use super::reply::AdminError;
+use super::state::AdminState;
+use super::user_lists::read;
+use super::users::{done, is_prefix, submit};
+use crate::chat::command::AccountCommand;
+use crate::chat::state::State as Chat;
+use crate::chat::write::Invitation;
+use crate::clock::{now_ms, rfc3339};
+use crate::server::context::ServerContext;
+use crate::wire::invitation::id;
+use axum::Json;
+use axum::extract::State;
+use axum::response::Response;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RevokeRequest {
+    /// The ID, or its start.
+    id: String,
+}
+
+/// The state drops an expired invitation only with the next log entry.
+fn open(chat: &Chat) -> impl Iterator<Item = &Invitation> {
+    let now_ms = now_ms();
+    chat.meta().invitations.iter().filter(move |one| !one.used && one.expires_at_ms > now_ms)
+}
+
+pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
+    let entry = |one: &Invitation| json!({ "expires_at": rfc3339(one.expires_at_ms), "id": id(one.code_hash) });
+    read(&state, |chat| Ok(json!({ "invitations": open(chat).map(entry).collect::<Vec<_>>() })))
+        .await
+}
+
+pub(super) async fn revoke(
+    State(state): State<AdminState>,
+    operator: Operator,
+    Json(wanted): Json<RevokeRequest>,
+) -> Response {
+    let response = match current_node(&state).await {
+        Ok(ctx) => use_up(&ctx, &wanted.id).await.map_or_else(Response::from, done),
+        Err(answer) => answer,
+    };
+    operator.ran(&format!("invite revoke {}", wanted.id), response)
+}
+
+async fn use_up(ctx: &ServerContext, typed: &str) -> Result<Value, AdminError> {
+    let meant: Vec<_> = ctx.setup.state.read(|r| {
+        open(&r.state)
+            .map(|one| one.code_hash)
+            .filter(|hash| is_prefix(typed, &id(*hash)))
+            .collect()
+    });
+    let [hash] = meant[..] else {
+        let count = if meant.is_empty() { "no" } else { "more than one" };
+        let text =
+            format!("{count} open invitation has this ID or code; see `rustchat invite list`");
+        return Err(AdminError::missing(text));
+    };
+    let is_gone = |chat: &Chat| open(chat).all(|one| one.code_hash != hash).then_some(Ok(()));
+    submit(ctx, AccountCommand::RevokeInvitation(hash), is_gone).await?;
+    Ok(json!({ "text": format!("the invitation {} is revoked", id(hash)) }))
+}
