@@ -1,19 +1,27 @@
-//! `rustchat events`: merges the events of all servers into one history. Works without a leader.
+//! `rustchat events`: merges the events of all servers into one history. Administrators also get
+//! the audit trail. Works without a leader.
 
 use super::args::{EventsArgs, KindName};
 use super::connect::find_targets;
-use super::outcome::{End, Failure, Outcome};
+use super::installed::Machine;
+use super::operate::args::AdminArgs;
+use super::operate::audit::AuditReader;
+use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::reader_left;
 use super::signals::Signals;
 use crate::chat::text::{printable, printable_json};
 use crate::client::security::Security;
 use crate::client::status::{ask, ask_all, read_back};
 use crate::clock::now_ms;
+use crate::config::SINGLE_CLIENT_PORT;
+use crate::report::audit::Record;
 use crate::report::event_text::{self, Group};
 use crate::report::timeline::{Timeline, TimelineEntry};
 use crate::report::{NodeReport, document};
+use crate::wire::code::EventKind;
 use crate::wire::statement::Event;
 use futures::future::join_all;
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::pin::pin;
@@ -21,12 +29,16 @@ use std::time::Duration;
 
 /// Poll interval of `--follow`.
 const AGAIN: Duration = Duration::from_millis(500);
+/// How far back the audit trail is shown without `--since`.
+const AUDIT_SINCE: Duration = Duration::from_secs(86_400);
+/// Time limit for a page of the audit trail that was asked for.
+const AUDIT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Prints the events of all servers. Names servers that do not answer on standard error, since
 /// events that only they know are missing.
 pub(super) async fn run(args: &EventsArgs) -> Outcome {
     let mut signals = Signals::new()?;
-    let (targets, security) = find_targets(&args.target, &args.seek).await?;
+    let (targets, security) = find_targets(&args.operator.target(&args.target), &args.seek).await?;
     let rows = tokio::select! {
         rows = ask_all(targets, args.timeout, Some(0), security) => rows,
         () = signals.next() => return Ok(End::Done),
@@ -36,19 +48,22 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
         timeline.take(row);
     }
     if let Some(since) = args.since {
-        let since = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
-        let from_ms = now_ms().saturating_sub(since);
         tokio::select! {
-            () = read_back(&rows, &mut timeline, from_ms, (args.timeout, security)) => {}
+            () = read_back(&rows, &mut timeline, ago(since), (args.timeout, security)) => {}
             () = signals.next() => return Ok(End::Done),
         }
     }
-    let mut printer = Printer::new(args);
-    if !printer.print(timeline.entries())? {
+    let printer = Printer::new(args);
+    let mut trail = Trail::open(args, &rows).await?;
+    let records = tokio::select! {
+        records = trail.read(&rows, &printer) => records?,
+        () = signals.next() => return Ok(End::Done),
+    };
+    if !printer.print(timeline.entries(), &records, &timeline)? {
         return Ok(End::Done);
     }
     if args.follow {
-        return follow((args, security), rows, timeline, printer, signals).await;
+        return follow((args, security), rows, (timeline, trail), printer, signals).await;
     }
     let silent: Vec<_> = rows.iter().filter(|row| row.fresh().is_none()).collect();
     for row in &silent {
@@ -58,7 +73,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
         drop(writeln!(io::stderr().lock(), "rustchat: {name} does not answer ({why})"));
     }
     Ok(match silent.len() {
-        0 => End::Done,
+        0 if trail.missing.is_empty() => End::Done,
         all if all == rows.len() => End::NoAnswer,
         _ => End::Degraded,
     })
@@ -68,8 +83,8 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
 async fn follow(
     (args, security): (&EventsArgs, Security),
     rows: Vec<NodeReport>,
-    mut timeline: Timeline,
-    mut printer: Printer,
+    (mut timeline, mut trail): (Timeline, Trail),
+    printer: Printer,
     mut signals: Signals,
 ) -> Outcome {
     let mut node_ids: BTreeMap<String, Option<u32>> =
@@ -89,6 +104,10 @@ async fn follow(
             rows = join_all(questions) => rows,
             () = signals.next() => return Ok(End::Done),
         };
+        let records = tokio::select! {
+            records = trail.read(&rows, &printer) => records?,
+            () = signals.next() => return Ok(End::Done),
+        };
         let mut new: BTreeSet<(u32, u64)> = BTreeSet::new();
         for row in rows {
             new.extend(timeline.take(&row).iter().map(|event| (event.seat, event.id)));
@@ -96,7 +115,7 @@ async fn follow(
         }
         let mut entries = timeline.entries();
         entries.retain(|entry| new.contains(&(entry.event.seat, entry.event.id)));
-        if !printer.print(entries)? {
+        if !printer.print(entries, &records, &timeline)? {
             return Ok(End::Done);
         }
     }
@@ -113,40 +132,127 @@ fn learn(node_ids: &mut BTreeMap<String, Option<u32>>, row: &NodeReport) {
     }
 }
 
+/// The audit trail, as far as the caller may read it.
+struct Trail {
+    reader: Option<AuditReader>,
+    /// The options ask for it. Otherwise it is left out silently where it cannot be read.
+    is_required: bool,
+    /// Node IDs of the servers whose trail was reported as missing.
+    missing: BTreeSet<u32>,
+}
+
+impl Trail {
+    async fn open(args: &EventsArgs, rows: &[NodeReport]) -> Result<Self, Failure> {
+        let kinds = [EventKind::Admin, EventKind::Login, EventKind::Refused];
+        let is_wanted = kinds.into_iter().any(|kind| selects(&args.kind, Some(kind)));
+        let is_named = args.operator.operator.is_some() || !args.admin.is_empty();
+        let is_required = is_wanted && (is_named || !args.kind.is_empty());
+        let mut trail = Self { reader: None, is_required, missing: BTreeSet::new() };
+        if is_required || (is_wanted && may_run_here(args, rows)) {
+            let mut operator = args.operator.clone();
+            if operator.server.is_empty() {
+                let up = rows.iter().filter(|row| row.fresh().is_some());
+                operator.server = up.map(|row| row.addr.clone()).collect();
+            }
+            operator.server_fingerprint = operator.target(&args.target).trust.fingerprint;
+            let admin =
+                AdminArgs { admin: args.admin.clone(), nodes: args.target.nodes.clone(), operator };
+            let timeout = if is_required { args.timeout.max(AUDIT_TIMEOUT) } else { args.timeout };
+            let reader =
+                AuditReader::new(admin, ago(args.since.unwrap_or(AUDIT_SINCE)), timeout).await;
+            trail.reader = if is_required { Some(reader?) } else { reader.ok() };
+        }
+        Ok(trail)
+    }
+
+    /// The new records of these servers that the options select, each also as an event.
+    async fn read(
+        &mut self,
+        rows: &[NodeReport],
+        printer: &Printer,
+    ) -> Result<Vec<(Event, Record)>, Failure> {
+        let mut all = Vec::new();
+        for server in rows.iter().filter_map(NodeReport::fresh) {
+            let Some(reader) = &mut self.reader else { break };
+            let take = |record: Record| {
+                if selects(&printer.kinds, Some(record.kind.event())) {
+                    all.push((record.event(server.seat), record));
+                }
+            };
+            let Err(why) = reader.read(server, take).await else { continue };
+            match (why.kind, self.is_required) {
+                (Kind::Auth, true) => return Err(why),
+                (Kind::Auth, false) => self.reader = None,
+                (_, true) if self.missing.insert(server.seat) => {
+                    let text = format!("the audit trail of n{} is missing: {why}", server.seat);
+                    drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(&text)));
+                }
+                _ => {}
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Whether this machine may have a server of the cluster.
+fn may_run_here(args: &EventsArgs, rows: &[NodeReport]) -> bool {
+    let has_file = Machine::find(args.target.nodes.as_deref()).is_ok_and(|own| own.file.is_some());
+    let single = format!("127.0.0.1:{SINGLE_CLIENT_PORT}");
+    args.target.node.is_empty() && (has_file || rows.iter().any(|row| row.addr == single))
+}
+
+/// The time so long ago, in milliseconds of UNIX time.
+fn ago(time: Duration) -> u64 {
+    now_ms().saturating_sub(u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+}
+
+/// Whether `--kind` selects events of this kind.
+fn selects(names: &[KindName], kind: Option<EventKind>) -> bool {
+    let group = kind.map(Group::of);
+    let matches = |name: &KindName| match name {
+        KindName::Election => group == Some(Group::Election),
+        KindName::Member => group == Some(Group::Member),
+        KindName::Disk => group == Some(Group::Disk),
+        KindName::Link => group == Some(Group::Link),
+        KindName::Audit => group == Some(Group::Audit),
+        KindName::Admin => kind == Some(EventKind::Admin),
+        KindName::Login => kind == Some(EventKind::Login),
+        KindName::Refused => kind == Some(EventKind::Refused),
+    };
+    names.is_empty() || names.iter().any(matches)
+}
+
 /// Prints the events that the options select.
 struct Printer {
     json: bool,
     from_ms: u64,
-    groups: BTreeSet<Group>,
+    kinds: Vec<KindName>,
 }
 
 impl Printer {
     fn new(args: &EventsArgs) -> Self {
-        let group = |kind: &KindName| match kind {
-            KindName::Election => Group::Election,
-            KindName::Member => Group::Member,
-            KindName::Disk => Group::Disk,
-            KindName::Link => Group::Link,
-        };
-        let ms = args.since.map(|since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX));
-        Self {
-            json: args.json,
-            from_ms: ms.map_or(0, |ms| now_ms().saturating_sub(ms)),
-            groups: args.kind.iter().map(group).collect(),
-        }
+        Self { json: args.json, from_ms: args.since.map_or(0, ago), kinds: args.kind.clone() }
     }
 
     fn wants(&self, entry: &TimelineEntry<'_>) -> bool {
-        let group = entry.event.kind.known().map(Group::of);
-        let asked = self.groups.is_empty() || group.is_some_and(|g| self.groups.contains(&g));
-        asked && entry.at_ms >= self.from_ms
+        selects(&self.kinds, entry.event.kind.known()) && entry.at_ms >= self.from_ms
     }
 
     /// Returns `false` if the reader of standard output has closed it.
-    fn print(&mut self, entries: Vec<TimelineEntry<'_>>) -> Result<bool, Failure> {
+    fn print<'a>(
+        &self,
+        entries: Vec<TimelineEntry<'a>>,
+        records: &'a [(Event, Record)],
+        timeline: &Timeline,
+    ) -> Result<bool, Failure> {
+        let mut all: Vec<_> = entries.into_iter().map(|entry| (entry, None)).collect();
+        for (event, record) in records {
+            all.push((TimelineEntry { at_ms: timeline.at_ms(event), event }, Some(record)));
+        }
+        all.sort_by_key(|(entry, _)| entry.at_ms);
         let mut out = io::stdout().lock();
-        for entry in entries.iter().filter(|entry| self.wants(entry)) {
-            let text = if self.json { json(entry) } else { line(entry) };
+        for (entry, record) in all.iter().filter(|(entry, _)| self.wants(entry)) {
+            let text = if self.json { json(entry, *record) } else { line(entry) };
             match writeln!(out, "{text}") {
                 Err(why) if why.kind() == io::ErrorKind::BrokenPipe => return Ok(false),
                 result => result?,
@@ -160,9 +266,16 @@ impl Printer {
 }
 
 /// Formats an event as JSON, with its time corrected to this machine's clock.
-fn json(entry: &TimelineEntry<'_>) -> String {
+fn json(entry: &TimelineEntry<'_>, record: Option<&Record>) -> String {
     let event = Event { at_ms: entry.at_ms, ..entry.event.clone() };
-    printable_json(&document::event(&event).to_string()).into_owned()
+    let mut object = document::event(&event);
+    if let Some(record) = record {
+        object["user"] = json!(record.user);
+        object["from"] = json!(record.from);
+        object["via"] = json!(record.via);
+        object["count"] = json!(record.count);
+    }
+    printable_json(&object.to_string()).into_owned()
 }
 
 fn line(entry: &TimelineEntry<'_>) -> String {

@@ -167,7 +167,7 @@ pub(super) async fn identify(
     }
 }
 
-const fn hello() -> Hello {
+pub(super) const fn hello() -> Hello {
     Hello {
         min: crate::wire::VERSION,
         max: crate::wire::VERSION,

@@ -3,6 +3,7 @@
 
 mod begin;
 mod edits;
+mod irc;
 mod lookup;
 mod presence;
 mod rooms;

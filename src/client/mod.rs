@@ -11,6 +11,7 @@ pub mod security;
 pub mod session;
 pub mod status;
 
+pub(crate) mod admin;
 mod backoff;
 mod connecting;
 pub mod dial;

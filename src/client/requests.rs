@@ -10,7 +10,7 @@ use crate::chat::refusal::Refusal;
 use crate::limits;
 use crate::wire::message::{
     ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
-    HAS_ROOMS, HAS_SEARCH, Matches, Member, Search, ServerMsg,
+    HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -30,6 +30,8 @@ pub enum Question {
     Lookup(String),
     Devices,
     Revoke(DeviceId),
+    NewToken(NewToken),
+    IrcAccess,
     ChangePassword(NewPassword),
     /// Requests a certificate for this device, for use with other clusters.
     Certify,
@@ -91,6 +93,7 @@ pub enum Answer {
     History(Vec<Run>),
     /// In the server's order.
     Devices(Vec<DeviceInfo>),
+    IrcAccess(IrcAccess),
     Rooms {
         rooms: Vec<ConversationInfo>,
         /// The list goes on.
@@ -221,6 +224,7 @@ impl Requests {
                     (HAS_ROOMS, Refusal::NotUpgraded)
                 }
                 Question::Message { .. } => (HAS_EDITS, Refusal::NoEditsYet),
+                Question::NewToken(_) | Question::IrcAccess => (HAS_TOKENS, Refusal::OldServers),
                 Question::Search(_) => (HAS_SEARCH, Refusal::Version),
                 _ => return true,
             };
@@ -299,6 +303,10 @@ impl Requests {
             ServerMsg::Devices { request, devices } => {
                 let (_, asked) = self.in_flight.remove(&request)?;
                 reply(asked.asker, Ok(Answer::Devices(devices)))
+            }
+            ServerMsg::IrcAccess { request, access } => {
+                let (_, asked) = self.in_flight.remove(&request)?;
+                reply(asked.asker, Ok(Answer::IrcAccess(access)))
             }
             ServerMsg::Certified { request, certificate } => {
                 self.in_flight.remove(&request)?;
@@ -392,6 +400,8 @@ fn reply(asker: Asker, result: Result<Answer, ClientError>) -> Option<Reply> {
 fn frame(request: u32, question: &Question) -> ClientMsg {
     match question {
         Question::Lookup(name) => ClientMsg::Lookup { request, name: name.clone() },
+        Question::NewToken(token) => ClientMsg::NewToken { request, token: token.clone() },
+        Question::IrcAccess => ClientMsg::IrcAccess { request },
         Question::Devices => ClientMsg::Devices { request },
         Question::Certify => ClientMsg::Certify { request },
         Question::Revoke(device) => ClientMsg::Revoke { request, device: *device },

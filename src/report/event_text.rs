@@ -40,6 +40,8 @@ pub(crate) enum Group {
     Disk,
     /// Links to other clusters.
     Link,
+    /// Admin commands, logins and refusals.
+    Audit,
 }
 
 impl Group {
@@ -58,13 +60,12 @@ impl Group {
             | EventKind::NewLeader
             | EventKind::LostLeader
             | EventKind::Transfer => Self::Election,
-            EventKind::Member
-            | EventKind::Drain
-            | EventKind::Admin
-            | EventKind::Started
-            | EventKind::Stopping => Self::Member,
+            EventKind::Member | EventKind::Drain | EventKind::Started | EventKind::Stopping => {
+                Self::Member
+            }
             EventKind::Storage | EventKind::Disk => Self::Disk,
             EventKind::Link => Self::Link,
+            EventKind::Admin | EventKind::Login | EventKind::Refused => Self::Audit,
         }
     }
 }

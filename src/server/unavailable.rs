@@ -1,5 +1,6 @@
-//! Answers clients while an unavailable database leaves the server without a node. It reports the
-//! server's status and the last known leader, and sends all other clients to another server.
+//! Answers clients while an unavailable database or a poison entry leaves the server without a
+//! node. It reports the server's status and the last known leader, and sends all other clients to
+//! another server.
 
 use super::listener::ClientListener;
 use super::login_limits::PendingLogins;
@@ -50,6 +51,11 @@ impl Responder {
         self.status.subscribe()
     }
 
+    /// Whether the node has stopped at a log entry that it cannot apply.
+    pub(super) fn is_poisoned(&self) -> bool {
+        is_poisoned(&self.status.borrow())
+    }
+
     /// Sets why the database is still unavailable.
     pub(super) fn set_why(&self, why: &str) {
         self.status.send_modify(|status| why.clone_into(&mut status.why));
@@ -74,8 +80,13 @@ impl Drop for Responder {
     }
 }
 
+fn is_poisoned(status: &Status) -> bool {
+    status.reasons.iter().any(|code| code == Reason::PoisonEntry.code())
+}
+
 /// The status of a server without a node, derived from its last one.
 fn without_node(last: Status) -> Status {
+    let reason = if is_poisoned(&last) { Reason::PoisonEntry } else { Reason::StorageUnavailable };
     Status {
         role: Role::Down.into(),
         leader: last.leader.filter(|leader| *leader != last.seat),
@@ -86,7 +97,7 @@ fn without_node(last: Status) -> Status {
         heartbeat_age_ms: None,
         quorum_ack_age_ms: None,
         ready: Some(false),
-        reasons: vec![Reason::StorageUnavailable.code().to_owned()],
+        reasons: vec![reason.code().to_owned()],
         ..last
     }
 }
@@ -165,7 +176,7 @@ fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
             let text = "this server has no links to other clusters";
             refused(Refusal::Protocol, text.to_owned())
         }
-        Purpose::Chat | Purpose::Visit => unavailable(status),
+        Purpose::Chat | Purpose::Visit | Purpose::Admin => unavailable(status),
     }
 }
 

@@ -2,8 +2,10 @@
 
 use super::message::{ClientMsg, ServerMsg};
 use super::{WireError, convert, pb, stored, weigh};
+use crate::chat::event::Outcome;
 use crate::chat::ids::ConversationId;
 use crate::chat::message::{Body, Run};
+use crate::chat::refusal::Refusal;
 use crate::limits;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
@@ -61,6 +63,8 @@ const SERVER_BOUNDS: &[weigh::Bound] = &[
     (&[28, 2], limits::STATED, "number of clusters"),
     (&[28, 3], limits::RUNS_PER_FRAME, "number of rooms"),
     (&[28, 4], limits::RUNS_PER_FRAME, "number of writers"),
+    (&[30, 2], limits::STATED, "number of servers"),
+    (&[30, 6], limits::STATED, "number of tokens"),
 ];
 
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is
@@ -113,6 +117,33 @@ pub fn for_older_client(encoded: Bytes) -> Bytes {
         }
     }
     if is_changed { encode_server(&message) } else { encoded }
+}
+
+/// Replaces the refusals that a client without [`ACCOUNTS`] can meet, but not read, by older ones
+/// that are just as final.
+///
+/// [`ACCOUNTS`]: super::message::ACCOUNTS
+#[must_use]
+pub(crate) fn with_older_refusals(mut message: ServerMsg) -> ServerMsg {
+    let older = |refusal| match refusal {
+        Refusal::Disabled => Refusal::BadCredentials,
+        Refusal::OverQuota => Refusal::BodySize,
+        known => known,
+    };
+    match &mut message {
+        ServerMsg::Refused { refusal, text, .. } if older(*refusal) != *refusal => {
+            (*text, *refusal) = (refusal.to_string(), older(*refusal));
+        }
+        ServerMsg::Ack(ack) => {
+            for run in &mut ack.outcomes {
+                if let Outcome::Refused(refusal) = &mut run.outcome {
+                    *refusal = older(*refusal);
+                }
+            }
+        }
+        _ => {}
+    }
+    message
 }
 
 /// A requested page of history.

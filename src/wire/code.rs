@@ -158,11 +158,15 @@ codes! {
         Drain = "drain",
         Started = "started",
         Stopping = "stopping",
-        /// An administrator gave this node a command.
+        /// Audit trail only: an administrator gave this node a command.
         Admin = "admin",
+        /// Audit trail only: a user logged in here.
+        Login = "login",
+        /// Audit trail only: a login or an admin command was not allowed.
+        Refused = "refused",
         /// The data disk is nearly full, full or slow, or has recovered.
         Disk = "disk",
-        /// Reserved for the store.
+        /// This node's data differs from that of the others.
         Storage = "storage",
         /// Reserved for links to other clusters.
         Link = "link",

@@ -9,6 +9,7 @@ use crate::chat::write::{Kind, Notify, RoomRole};
 use bytes::Bytes;
 
 pub use super::certificate::{CERTIFIES, COPIES, DeviceCertificate, SUCCEEDS};
+pub use super::irc_access::{IrcAccess, NewToken};
 pub use super::presence::PresenceNews;
 pub use super::statement::Status;
 
@@ -70,6 +71,14 @@ pub enum ClientMsg {
         device: DeviceId,
     },
     ChangePassword(ChangePassword),
+    /// Answered with `Done`. This and the next one are only for servers with [`HAS_TOKENS`].
+    NewToken {
+        request: u32,
+        token: NewToken,
+    },
+    IrcAccess {
+        request: u32,
+    },
     /// Requests a certificate for this device.
     Certify {
         request: u32,
@@ -188,6 +197,8 @@ pub enum ServerMsg {
         /// Active devices first, then revoked ones; within each group, the latest login first.
         devices: Vec<DeviceInfo>,
     },
+    /// Answer to `IrcAccess`.
+    IrcAccess { request: u32, access: IrcAccess },
     /// Answer to `Certify`.
     Certified { request: u32, certificate: DeviceCertificate },
     /// Answer to `Rooms`. The conversations have no members.
@@ -252,6 +263,8 @@ pub enum Purpose {
     Link,
     /// Connect a device of another cluster to its own cluster.
     Visit,
+    /// Give admin commands: after the login, the connection carries HTTP.
+    Admin,
 }
 
 /// Feature bit of a hello: the client knows rooms.
@@ -272,6 +285,10 @@ pub const PRESENCE: u64 = 8;
 /// Feature bit of a welcome: the server knows [`ClientMsg::SetPresence`] and
 /// [`ClientMsg::Writing`].
 pub const HAS_PRESENCE: u64 = 64;
+/// Feature bit of a hello: the client knows the refusals about disabled accounts and quotas.
+pub const ACCOUNTS: u64 = 16;
+/// Feature bit of a welcome: the server knows the requests about tokens for IRC.
+pub const HAS_TOKENS: u64 = 128;
 
 /// The first message of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -280,7 +297,7 @@ pub struct Hello {
     pub min: u32,
     /// Highest protocol version that the client speaks.
     pub max: u32,
-    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`].
+    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`], [`ACCOUNTS`].
     pub features: u64,
     pub purpose: Purpose,
     /// Required for [`Purpose::Chat`].

@@ -34,3 +34,13 @@ pub(crate) fn certificate(said: &DeviceCertificate) -> Vec<u8> {
         [CERTIFICATE, &said.cluster.0, &user, &number, &said.device.0, &said.key, &until];
     parts.concat()
 }
+
+/// See [`CERTIFICATE`].
+const SERVER_LOGIN: &[u8] = b"rustchat server login 1";
+
+/// The bytes that a server signs to log in at the server `to` of its cluster, which sent this
+/// challenge.
+#[must_use]
+pub(crate) fn server_login(cluster: ClusterId, to: u32, challenge: &Challenge) -> Vec<u8> {
+    [SERVER_LOGIN, &cluster.0, &to.to_be_bytes(), challenge].concat()
+}

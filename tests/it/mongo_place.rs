@@ -25,9 +25,12 @@ fn node(cluster: &Cluster, node_id: u32) -> NodeStatus {
     found.unwrap_or_else(|| panic!("server {node_id} does not answer"))
 }
 
-/// Files on a server's machine that this test has not put there.
+/// Files on a server's machine that this test has not put there, without the audit trail.
 fn beside(cluster: &mut Cluster, node_id: u32) -> Vec<String> {
     let mut found = names(cluster.node(node_id).home());
+    let data = &cluster.node(node_id).data;
+    assert!(!data.exists() || names(data) == ["audit"], "{:?}", names(data));
+    found.retain(|name| !["data", "node-1", "node-2", "node-3"].contains(&name.as_str()));
     let outputs = ["out", "log"].map(|kind| format!("node-{node_id}.{kind}"));
     assert!(outputs.iter().all(|name| found.contains(name)), "{found:?}");
     let known = |name: &str| {

@@ -8,15 +8,59 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// Where to send admin commands.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct AdminArgs {
     /// Admin address of a server on this machine (may be repeated) [default: from nodes.conf]
     #[arg(long, value_name = "HOST:PORT", env = "RUSTCHAT_ADMIN_ADDRESS")]
     pub admin: Vec<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf, else
+    /// that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
+    #[command(flatten)]
+    pub operator: OperatorArgs,
+}
+
+const AS_OPERATOR: &str = "From any machine";
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct OperatorArgs {
+    /// Log in at a client port with this account, which has the operator role
+    #[arg(long, value_name = "NAME", env = "RUSTCHAT_OPERATOR", help_heading = AS_OPERATOR)]
+    pub operator: Option<String>,
+    /// File with the operator's password in its first line [default: ask]
+    #[arg(long, value_name = "FILE", env = "RUSTCHAT_OPERATOR_PASSWORD_FILE")]
+    #[arg(help_heading = AS_OPERATOR)]
+    pub operator_password_file: Option<PathBuf>,
+    /// Client port of a server (may be repeated) [default: from nodes.conf]
+    #[arg(long, value_name = "HOST:PORT", env = "RUSTCHAT_OPERATOR_SERVER", value_delimiter = ',')]
+    #[arg(requires = "operator", help_heading = AS_OPERATOR)]
+    pub server: Vec<String>,
+    /// Key of the cluster, as printed by `rustchat keys show` [default: the one known here]
+    #[arg(long, value_name = "SHA256:…", env = "RUSTCHAT_OPERATOR_FINGERPRINT")]
+    #[arg(help_heading = AS_OPERATOR)]
+    pub server_fingerprint: Option<Fingerprint>,
+}
+
+impl OperatorArgs {
+    /// Fills in the servers and the key, for the questions that need no login.
+    pub(in crate::cli) fn target(&self, given: &TargetArgs) -> TargetArgs {
+        let mut target = given.clone();
+        if target.node.is_empty() {
+            target.node.clone_from(&self.server);
+        }
+        target.trust.fingerprint = target.trust.fingerprint.or(self.server_fingerprint);
+        target
+    }
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct VerifyArgs {
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    #[command(flatten)]
+    pub admin: AdminArgs,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -116,6 +160,9 @@ pub enum LeaderCommand {
     Show {
         #[command(flatten)]
         target: TargetArgs,
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
     },
     /// Transfer leadership; waits until the new leader is elected
     Transfer {
@@ -181,7 +228,10 @@ impl PolicyName {
 }
 
 #[derive(Clone, Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub struct InviteArgs {
+    #[command(subcommand)]
+    pub command: Option<super::user_args::InviteCommand>,
     /// How long the invitation is valid: 90m, 12h, 7d
     #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
     pub valid: Duration,
@@ -236,12 +286,14 @@ pub enum LinkCommand {
 
 #[derive(Clone, Debug, Args)]
 pub struct HealthArgs {
-    /// Server to ask, by its client port [default: the first in nodes.conf, or the one on this
-    /// machine]
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Server to ask, by its client port [default: the one on this machine]
     #[arg(long, value_name = "HOST:PORT")]
     pub node: Option<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf, else
+    /// that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
     /// How long to wait for the answer

@@ -1,12 +1,15 @@
-//! A minimal HTTP client for the admin API: one request, answered in JSON or text.
+//! Requests to the admin API: on the admin port of a server on this machine, or as an operator on
+//! the client port of any server.
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Bytes;
-use hyper::{Method, Request, StatusCode, header};
-use hyper_util::rt::TokioIo;
+use super::login::OperatorLogin;
+use crate::cli::outcome::{Failure, Kind};
+use crate::client::admin::{Connection, next_part, read_body};
+use hyper::StatusCode;
+use hyper::body::{Bytes, Incoming};
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::time::Duration;
+use std::{fmt, io};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 
@@ -15,15 +18,32 @@ const CONNECT: Duration = Duration::from_secs(2);
 /// Timeout for looking up a server's host name.
 pub(super) const LOOK_UP: Duration = Duration::from_secs(15);
 /// Timeout for the answer; longer than any admin command takes.
-const ANSWER: Duration = Duration::from_secs(60);
-/// Maximum size of an answer in bytes.
-const LONGEST: usize = 1024 * 1024;
+pub(super) const ANSWER: Duration = Duration::from_secs(60);
+
+/// Where a server takes admin commands, as `host:port`.
+#[derive(Clone)]
+pub(in crate::cli) enum Endpoint {
+    /// Its admin port.
+    Local(String),
+    /// Its client port.
+    Remote(String, &'static OperatorLogin),
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Local(address) | Self::Remote(address, _)) = self;
+        f.write_str(address)
+    }
+}
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Error {
+pub(in crate::cli) enum Error {
     /// There was no connection, so nothing was sent.
     #[error("{0}")]
     Connect(String),
+    /// The operator could not log in, and other servers would say the same.
+    #[error("{0}")]
+    Login(Failure),
     /// The server rejected the request and did nothing.
     #[error("{0}")]
     Refused(String),
@@ -32,9 +52,62 @@ pub(super) enum Error {
     After(String),
 }
 
+impl Error {
+    pub(in crate::cli) fn failure(self, at: &Endpoint) -> Failure {
+        match self {
+            Self::Connect(why) => Failure::text(Kind::Again, format!("{at}: {why}")),
+            Self::Login(failure) => failure,
+            Self::Refused(why) => Failure::usage(format!("{at} rejected the command: {why}")),
+            Self::After(why) => {
+                let text = format!("{at}: {why}; the command may have been carried out");
+                Failure::text(Kind::Again, text)
+            }
+        }
+    }
+}
+
+fn after(why: io::Error) -> Error {
+    Error::After(why.to_string())
+}
+
+/// An answer whose body is still to be read.
+pub(in crate::cli) struct Reply {
+    pub status: StatusCode,
+    body: Incoming,
+}
+
+impl Reply {
+    /// The next part of the body; `None` at its end.
+    pub(in crate::cli) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        next_part(&mut self.body).await.map_err(after)
+    }
+
+    pub(in crate::cli) async fn bytes(self) -> Result<Bytes, Error> {
+        timeout(ANSWER, read_body(self.body)).await.map_err(|_| late())?.map_err(after)
+    }
+}
+
+fn late() -> Error {
+    Error::After("no answer in time".to_owned())
+}
+
 /// Sends `body` as a POST to `path`, or a GET if there is none.
-pub(super) async fn ask(address: &str, path: &str, body: Option<&Value>) -> Result<Value, Error> {
-    let (status, answer) = exchange(address, path, body).await?;
+pub(in crate::cli) async fn ask(
+    at: &Endpoint,
+    path: &str,
+    body: Option<&Value>,
+) -> Result<Value, Error> {
+    ask_within(at, path, body, ANSWER).await
+}
+
+pub(super) async fn ask_within(
+    at: &Endpoint,
+    path: &str,
+    body: Option<&Value>,
+    limit: Duration,
+) -> Result<Value, Error> {
+    let reply = send(at, path, body, limit).await?;
+    let (status, answer) = (reply.status, reply.bytes().await?);
     serde_json::from_slice(&answer).map_err(|_| {
         let text = format!("{status}: {}", String::from_utf8_lossy(&answer).trim());
         // A client error means that this server did not understand the command, or that this is no
@@ -44,51 +117,54 @@ pub(super) async fn ask(address: &str, path: &str, body: Option<&Value>) -> Resu
 }
 
 /// Gets a page of text.
-pub(super) async fn page(address: &str, path: &str) -> Result<String, Error> {
-    let (status, answer) = exchange(address, path, None).await?;
+pub(in crate::cli) async fn page(at: &Endpoint, path: &str) -> Result<String, Error> {
+    let reply = open(at, path, None).await?;
+    let (status, answer) = (reply.status, reply.bytes().await?);
     let text = String::from_utf8_lossy(&answer).into_owned();
     if status.is_success() { Ok(text) } else { Err(Error::Refused(format!("{status}: {text}"))) }
 }
 
-async fn exchange(
-    address: &str,
+/// Like [`ask`], for an answer of any kind and size.
+pub(in crate::cli) async fn open(
+    at: &Endpoint,
     path: &str,
     body: Option<&Value>,
-) -> Result<(StatusCode, Bytes), Error> {
-    let before = |why: &dyn std::fmt::Display| Error::Connect(why.to_string());
-    let after = |why: &dyn std::fmt::Display| Error::After(why.to_string());
-    // A resolver tries the second name server only after 5 s.
-    let found = timeout(LOOK_UP, lookup_host(address)).await;
-    let found = found.map_err(|_| before(&"the name servers do not answer"))?;
-    let found: Vec<SocketAddr> = found.map_err(|e| before(&e))?.collect();
-    let stream = timeout(CONNECT, TcpStream::connect(found.as_slice())).await;
-    let stream = stream.map_err(|_| before(&"no connection in time"))?.map_err(|e| before(&e))?;
-    let (mut send, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
-        .await
-        .map_err(|e| before(&e))?;
-    let method = if body.is_some() { Method::POST } else { Method::GET };
-    let request = Request::builder()
-        .method(method)
-        .uri(path)
-        .header(header::HOST, address)
-        .header(header::CONTENT_TYPE, "application/json")
-        .body(Full::new(body.map(|body| Bytes::from(body.to_string())).unwrap_or_default()))
-        .map_err(|e| before(&e))?;
-    let talk = async {
-        let answer = send.send_request(request).await.map_err(|e| after(&e))?;
-        let (head, body) = answer.into_parts();
-        let body = Limited::new(body, LONGEST).collect().await.map_err(|e| after(&e))?.to_bytes();
-        Ok::<_, Error>((head.status, body))
-    };
-    let both = async {
-        tokio::pin!(connection, talk);
-        tokio::select! {
-            answer = &mut talk => answer,
-            ended = &mut connection => match ended {
-                Ok(()) => talk.await,
-                Err(error) => Err(after(&error)),
-            },
+) -> Result<Reply, Error> {
+    send(at, path, body, ANSWER).await
+}
+
+async fn send(
+    at: &Endpoint,
+    path: &str,
+    body: Option<&Value>,
+    limit: Duration,
+) -> Result<Reply, Error> {
+    let answer = match at {
+        Endpoint::Local(address) => {
+            let connected = connect(address).await;
+            let mut connection = connected.map_err(|why| Error::Connect(why.to_string()))?;
+            timeout(limit, connection.send(address, path, body)).await
+        }
+        Endpoint::Remote(address, login) => {
+            // Boxed: a TLS handshake would enlarge the future of every command.
+            let mut session = Box::pin(login.session(address)).await?;
+            let answer = timeout(limit, session.connection.send(address, path, body)).await;
+            if let Ok(Ok(_)) = answer {
+                login.keep(session).await;
+            }
+            answer
         }
     };
-    timeout(ANSWER, both).await.map_err(|_| after(&"no answer in time"))?
+    let answer = answer.map_err(|_| late())?.map_err(after)?;
+    Ok(Reply { status: answer.status(), body: answer.into_body() })
+}
+
+async fn connect(address: &str) -> io::Result<Connection> {
+    // A resolver tries the second name server only after 5 s.
+    let found = timeout(LOOK_UP, lookup_host(address)).await;
+    let found = found.map_err(|_| io::Error::other("the name servers do not answer"))?;
+    let found: Vec<SocketAddr> = found?.collect();
+    let stream = timeout(CONNECT, TcpStream::connect(found.as_slice())).await;
+    let stream = stream.map_err(|_| io::Error::other("no connection in time"))??;
+    Connection::over(stream.into()).await
 }

@@ -1,37 +1,45 @@
-//! Commands that manage a running cluster. Questions go to every server. Changes go to the admin
-//! address of one server on this machine, which forwards them to the leader if needed.
+//! Commands that manage a running cluster. Questions go to every server. Changes go to one server,
+//! which forwards them to the leader if needed.
 
 pub(super) mod args;
+pub(super) mod audit;
+pub(super) mod hooks;
+pub(super) mod http;
 pub(super) mod room_args;
+pub(super) mod space;
+pub(super) mod user_args;
 
-mod http;
 mod links;
+mod login;
 mod registration;
 mod rooms;
 mod show;
+mod user_tables;
+mod users;
+mod verify;
 
+pub(super) use http::Endpoint;
 pub(super) use links::link;
-pub(super) use registration::{invite, registration};
+pub(super) use registration::{invite, new_code, registration};
 pub(super) use rooms::rooms;
 pub(super) use show::{health, leader_show, member_list};
+pub(super) use users::user;
+pub(super) use verify::verify;
 
-use super::connect::{nodes_file, targets};
+use super::connect::targets;
+use super::installed::Machine;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use crate::chat::text::printable;
 use crate::client::status::ask_all;
-use crate::config;
 use crate::report::NodeReport;
 use crate::tls::Fingerprint;
 use crate::wire::code::Role;
 use args::{AdminArgs, DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Write};
-use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
-/// Admin address of a single server without `nodes.conf`.
-const DEFAULT_ADMIN: &str = "127.0.0.1:7301";
 /// How often `drain --wait` checks the server.
 const LOOK: Duration = Duration::from_millis(200);
 /// Timeout for the answer of one server.
@@ -68,7 +76,7 @@ pub(super) async fn member(command: &MemberCommand) -> Outcome {
 
 pub(super) async fn leader(command: &LeaderCommand) -> Outcome {
     match command {
-        LeaderCommand::Show { target } => leader_show(target).await,
+        LeaderCommand::Show { target, json } => leader_show(target, *json).await,
         LeaderCommand::Transfer { seat: node_id, order: how } => {
             order(how, json!({ "order": "transfer", "seat": node_id })).await
         }
@@ -86,6 +94,7 @@ pub(super) async fn drain(args: &DrainArgs, on: bool) -> Outcome {
     }
     let (nodes, trust) = (args.order.admin.nodes.clone(), args.trust.clone());
     let target = crate::cli::args::TargetArgs { nodes, node: Vec::new(), trust };
+    let target = args.order.admin.operator.target(&target);
     let security = target.security()?;
     let until = Instant::now() + args.timeout;
     loop {
@@ -151,7 +160,7 @@ pub(super) enum Answer {
     Nobody(String),
 }
 
-/// Sends an admin command to the first server on this machine that can be reached.
+/// Sends an admin command to the first server that can be reached.
 pub(super) async fn send_order(admin: &AdminArgs, wanted: &Value) -> Result<Answer, Failure> {
     post_order("/v1/orders", admin, wanted).await
 }
@@ -171,36 +180,57 @@ async fn ask(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<An
 
 /// Like [`ask`], but returns the whole document that a server answers with.
 async fn fetch(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, Answer> {
+    fetch_within(path, admin, wanted, http::ANSWER).await
+}
+
+async fn fetch_within(
+    path: &str,
+    admin: &AdminArgs,
+    wanted: Option<&Value>,
+    limit: Duration,
+) -> Result<Value, Answer> {
     let mut why = Vec::new();
-    for address in addresses(admin).map_err(Answer::Failed)? {
-        match http::ask(&address, path, wanted).await {
+    for endpoint in endpoints(admin).await.map_err(Answer::Failed)? {
+        match http::ask_within(&endpoint, path, wanted, limit).await {
             Ok(document) => return Ok(document),
             // Nothing was sent, so it is safe to try the next server.
-            Err(http::Error::Connect(error)) => why.push(format!("{address}: {error}")),
-            Err(http::Error::Refused(error)) => {
-                let text = format!("{address} rejected the command: {error}");
-                return Err(Answer::Failed(Failure::text(Kind::Usage, text)));
-            }
-            Err(http::Error::After(error)) => {
-                let text = format!("{address}: {error}; the command may have been carried out");
-                return Err(Answer::Failed(Failure::text(Kind::Again, text)));
-            }
+            Err(http::Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),
+            Err(error) => return Err(Answer::Failed(error.failure(&endpoint))),
         }
     }
+    Err(Answer::Nobody(nobody(admin, &why)))
+}
+
+/// Says that no server could be reached, and why not.
+fn nobody(admin: &AdminArgs, why: &[String]) -> String {
     let why = why.join("; ");
-    Err(Answer::Nobody(format!(
-        "no server on this machine takes admin commands ({why}); run this on a machine with a \
-         server, or name its admin address with --admin"
-    )))
+    match admin.operator.operator {
+        Some(_) => format!("no server answers ({why}); name a client port with --server"),
+        None => format!(
+            "no server on this machine takes admin commands ({why}); run this on a machine with a \
+             server, name its admin address with --admin, or log in with --operator NAME"
+        ),
+    }
+}
+
+/// Logs the operator in, if there is one, so that later commands ask no questions.
+pub(super) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
+    if admin.operator.operator.is_none() {
+        return Ok(());
+    }
+    match ask("/v1/registration", admin, None).await? {
+        Answer::Failed(failure) => Err(failure),
+        Answer::Nobody(why) => Err(Failure::text(Kind::Again, why)),
+        Answer::Done(_) | Answer::Confirm { .. } => Ok(()),
+    }
 }
 
 /// The metrics of every server in `nodes.conf`.
 pub(super) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Failure> {
     let mut all = Vec::new();
-    for address in addresses(admin)? {
-        let page = http::page(&address, "/metrics").await;
-        let failed = |error: http::Error| Failure::text(Kind::Again, format!("{address}: {error}"));
-        all.push(page.map_err(failed)?);
+    for endpoint in endpoints(admin).await? {
+        let page = http::page(&endpoint, "/metrics").await;
+        all.push(page.map_err(|error| Failure::text(Kind::Again, format!("{endpoint}: {error}")))?);
     }
     Ok(all)
 }
@@ -219,28 +249,19 @@ fn read(answer: &Value) -> Answer {
     Answer::Failed(Failure::text(kind, text))
 }
 
-/// Admin addresses of the servers that may run on this machine.
-fn addresses(args: &AdminArgs) -> Result<Vec<String>, Failure> {
-    if !args.admin.is_empty() {
-        return Ok(args.admin.clone());
-    }
-    let Some(file) = nodes_file(args.nodes.as_deref()) else {
-        return Ok(vec![DEFAULT_ADMIN.to_owned()]);
+/// Where to send commands: for an operator the client ports of the cluster, else the admin ports of
+/// the servers that may run on this machine.
+pub(super) async fn endpoints(args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
+    let addresses = match (&args.operator.operator, args.admin.as_slice()) {
+        (None, []) => Machine::find(args.nodes.as_deref())?.admin_addresses()?,
+        (None, given) => given.to_vec(),
+        (Some(name), []) => return login::endpoints(name, args).await,
+        (Some(_), _) => {
+            let text = "--operator uses no admin address: name a client port with --server";
+            return Err(Failure::usage(text));
+        }
     };
-    let nodes = config::read(&file)?;
-    let address = |node: &config::Node| {
-        let ip: IpAddr = node.listen.parse().ok().filter(IpAddr::is_loopback)?;
-        Some(SocketAddr::new(ip, node.admin?).to_string())
-    };
-    let other = |node: &config::Node| Some(format!("127.0.0.1:{}", node.admin?));
-    let mut all: Vec<String> =
-        nodes.nodes.iter().filter_map(|node| address(node).or_else(|| other(node))).collect();
-    all.dedup();
-    if all.is_empty() {
-        let text = "no server in nodes.conf has an admin port: add admin = 7301, or use --admin";
-        return Err(Failure::config(text));
-    }
-    Ok(all)
+    Ok(addresses.into_iter().map(Endpoint::Local).collect())
 }
 
 /// Rejects a host name that cannot be looked up, most likely a typing error, unless `unresolved` is

@@ -22,6 +22,9 @@ pub(crate) async fn registration(args: &RegistrationArgs) -> Outcome {
 
 /// `rustchat invite`. Exits with 64 if the invitation would be valid for too long.
 pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
+    if let Some(command) = &args.command {
+        return super::users::invitations(command).await;
+    }
     let valid_s = args.valid.as_secs();
     if valid_s == 0 || args.valid > limits::INVITATION_TIME {
         return Err(Failure::usage("--valid must be from 1s to 365d"));
@@ -37,13 +40,15 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
             super::warn(&format!(
                 "with this code one new user may register within {valid}; it is not shown again"
             ));
+            let id = invitation::id(invitation::hash(&code));
+            super::warn(&format!("`rustchat invite revoke {id}` takes it back"));
             Ok(End::Done)
         }
         answer => report(answer),
     }
 }
 
-fn new_code() -> String {
+pub(in crate::cli) fn new_code() -> String {
     let mut rng = rand::rng();
     let mut letter = || char::from(LETTERS[rng.random_range(0..LETTERS.len())]);
     let groups: Vec<String> = (0..GROUPS).map(|_| (0..5).map(|_| letter()).collect()).collect();

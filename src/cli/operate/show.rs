@@ -5,13 +5,14 @@ use super::print_line;
 use crate::chat::text::{printable, printable_json};
 use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
-use crate::cli::outcome::{End, Outcome};
+use crate::cli::installed::Machine;
+use crate::cli::outcome::{End, Failure, Outcome};
 use crate::client::status::{ask, ask_all};
 use crate::report::health::{Check, lines, ready};
 use crate::report::judge::judge;
 use crate::report::{NodeReport, health as probes};
 use crate::wire::statement::Status;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
@@ -41,8 +42,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
             .collect();
         let from = newest.seat.to_string();
         let document = json!({ "from": from, "members": members, "schema": 1 });
-        let text = serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?;
-        print_line(&printable_json(&text))?;
+        print_json(&document)?;
         return Ok(End::Done);
     }
     print_line(&format!(
@@ -67,10 +67,23 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
     Ok(End::Done)
 }
 
-pub(crate) async fn leader_show(target: &TargetArgs) -> Outcome {
+pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     let rows = ask_all(targets(target)?, PATIENCE, None, target.security()?).await;
     let judgement = judge(&rows);
     let leader = judgement.leader.and_then(|place| rows.get(place));
+    if as_json {
+        let shown = leader.and_then(|row| {
+            let status = row.fresh()?;
+            Some(json!({ "addr": row.addr, "id": status.seat.to_string(), "term": status.term }))
+        });
+        let (live, voters) = (judgement.live, judgement.voters);
+        print_json(&json!({ "leader": shown, "live": live, "schema": 1, "voters": voters }))?;
+        return Ok(match (shown, furthest(&rows)) {
+            (Some(_), _) => End::Done,
+            (None, Some(_)) => End::NotServing,
+            (None, None) => End::NoAnswer,
+        });
+    }
     if let Some((row, status)) = leader.and_then(|row| Some((row, row.fresh()?))) {
         print_line(&format!(
             "{} leads in term {} ({})",
@@ -91,20 +104,23 @@ pub(crate) async fn leader_show(target: &TargetArgs) -> Outcome {
 
 /// Prints one line for each health check of one server.
 pub(crate) async fn health(args: &HealthArgs) -> Outcome {
+    let address = match &args.node {
+        Some(address) => address.clone(),
+        None => Machine::find(args.nodes.as_deref())?.own_address()?,
+    };
     let node = args.node.iter().cloned().collect();
     let target = TargetArgs { nodes: args.nodes.clone(), node, trust: args.trust.clone() };
-    let Some(address) = targets(&target)?.into_iter().next() else { return Ok(End::NoAnswer) };
     let row = ask(address, args.timeout, None, target.security()?).await;
     let Some(status) = row.fresh() else {
         let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
         let check = Check::new("answer", false, format!("{}: {why}", row.addr));
-        print_line(lines(&[check]).trim_end())?;
+        print_checks(&[check], args.json)?;
         return Ok(End::NoAnswer);
     };
     let mut checks = vec![Check::new("answer", true, row.addr.clone())];
     checks.extend(probes::live(Duration::ZERO));
     checks.extend(ready(status));
-    print_line(lines(&checks).trim_end())?;
+    print_checks(&checks, args.json)?;
     Ok(if status.leader.is_none() {
         End::NotServing
     } else if checks.iter().any(|check| !check.ok) {
@@ -112,6 +128,19 @@ pub(crate) async fn health(args: &HealthArgs) -> Outcome {
     } else {
         End::Done
     })
+}
+
+fn print_checks(checks: &[Check], as_json: bool) -> Result<(), Failure> {
+    if !as_json {
+        return print_line(lines(checks).trim_end());
+    }
+    let object = |check: &Check| json!({ "name": check.name, "ok": check.ok, "text": check.text });
+    let all: Vec<_> = checks.iter().map(object).collect();
+    print_json(&json!({ "checks": all, "ok": checks.iter().all(|check| check.ok), "schema": 1 }))
+}
+
+fn print_json(document: &Value) -> Result<(), Failure> {
+    print_line(&printable_json(&format!("{document:#}")))
 }
 
 fn furthest(rows: &[NodeReport]) -> Option<&Status> {

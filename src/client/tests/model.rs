@@ -141,6 +141,8 @@ impl Cluster {
             | ClientMsg::Devices { .. }
             | ClientMsg::Revoke { .. }
             | ClientMsg::ChangePassword(_)
+            | ClientMsg::NewToken { .. }
+            | ClientMsg::IrcAccess { .. }
             | ClientMsg::Certify { .. }
             | ClientMsg::ChangeRoom { .. }
             | ClientMsg::Rooms { .. }

@@ -1,5 +1,5 @@
-//! Sets who may register, and creates invitations, on commands from this machine. Each change goes
-//! through the log, and is answered once this server has applied it.
+//! Sets who may register, and creates invitations. Each change goes through the log, and is
+//! answered once this server has applied it.
 
 use super::caller::Operator;
 use super::propose::{current_node, propose};
@@ -52,7 +52,10 @@ const fn policy_text(registration: Registration) -> (&'static str, &'static str)
 }
 
 /// Reports who may register, as far as this server knows.
-pub(super) async fn show_registration(State(state): State<AdminState>, _: Operator) -> Response {
+pub(super) async fn show_registration(
+    State(state): State<AdminState>,
+    operator: Operator,
+) -> Response {
     let Some(ctx) = state.node() else {
         let text = "this server is not ready yet";
         return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
@@ -60,7 +63,7 @@ pub(super) async fn show_registration(State(state): State<AdminState>, _: Operat
     let (word, text) = policy_text(ctx.setup.state.read(|r| r.state.meta().registration));
     let text = format!("{word}: {text}");
     let shown = json!({ "registration": word, "result": "done", "text": text });
-    document(StatusCode::OK, &shown)
+    operator.ran("registration", document(StatusCode::OK, &shown))
 }
 
 pub(super) async fn set_registration(
@@ -79,7 +82,7 @@ pub(super) async fn set_registration(
         Ok(ctx) => propose(&ctx, &[Command::SetRegistration(wanted)], is_so, text).await,
         Err(answer) => answer,
     };
-    operator.note(&state, &format!("registration {word}"), set)
+    operator.ran(&format!("registration {word}"), set)
 }
 
 /// Creates an invitation. Its code is not logged.
@@ -90,7 +93,7 @@ pub(super) async fn invite(
 ) -> Response {
     let command = format!("invite --valid {}s", wanted.valid_s);
     let made = add_invitation(&state, &wanted).await;
-    operator.note(&state, &command, made)
+    operator.ran(&command, made)
 }
 
 async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response {

@@ -1,9 +1,8 @@
-//! Identifies who sends a request: another machine, a page in a browser, or a program on this
-//! machine, and which user runs it.
+//! Identifies who sends a request: an operator's account, another machine, a page in a browser, or
+//! a program on this machine, and which user runs it.
 
-use super::reply::{AnswerText, answer};
-use super::state::AdminState;
-use crate::raft::types::EventKind;
+use super::reply::{CommandLine, answer};
+use crate::chat::ids::UserId;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -11,7 +10,9 @@ use axum::response::Response;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::task::spawn_blocking;
+
+/// How often the kernel's table is read. It may skip a socket while others come and go.
+const TABLE_READS: usize = 3;
 
 /// The connection of a request.
 #[derive(Clone, Debug)]
@@ -19,11 +20,36 @@ pub(super) struct Caller {
     peer: SocketAddr,
     own: SocketAddr,
     long: Arc<AtomicBool>,
+    account: Option<Account>,
+}
+
+/// The operator who has logged in on a connection to the client port.
+#[derive(Clone, Debug)]
+pub(super) struct Account {
+    pub user: UserId,
+    pub name: String,
+    /// How often the password had been changed when it was checked.
+    pub passwords: u64,
+}
+
+/// The user that runs a program on this machine.
+pub(super) struct LocalUser {
+    pub name: String,
+    /// It is root or the server's user, who can change the server's data anyway.
+    pub is_ours: bool,
 }
 
 impl Caller {
     pub(super) fn new(peer: SocketAddr, own: SocketAddr) -> Self {
-        Self { peer, own, long: Arc::default() }
+        Self { peer, own, long: Arc::default(), account: None }
+    }
+
+    pub(super) fn logged_in(self, account: Option<Account>) -> Self {
+        Self { account, ..self }
+    }
+
+    pub(super) const fn account(&self) -> Option<&Account> {
+        self.account.as_ref()
     }
 
     /// Marks the answer as long, which extends the connection's time limit.
@@ -41,20 +67,14 @@ impl Caller {
         if peer == own { Ipv4Addr::LOCALHOST.into() } else { peer }
     }
 
-    /// Whether the calling program runs as this server's user or as root. The server's data belongs
-    /// to no other user. Blocks briefly.
-    pub(super) fn is_ours(&self) -> bool {
+    /// The user that runs the calling program, if the kernel tells. Blocks briefly.
+    pub(super) fn local_user(&self) -> Option<LocalUser> {
         if !cfg!(target_os = "linux") {
-            return true;
+            return Some(LocalUser { name: String::new(), is_ours: true });
         }
-        let own = rustix::process::geteuid().as_raw();
-        self.user().is_some_and(|user| user == 0 || user == own)
-    }
-
-    /// The name of the user that runs the calling program, if it is on this machine. Blocks
-    /// briefly.
-    pub(super) fn user_name(&self) -> Option<String> {
-        self.user().map(name_of)
+        let user = (0..TABLE_READS).find_map(|_| self.user())?;
+        let is_ours = user == 0 || user == rustix::process::geteuid().as_raw();
+        Some(LocalUser { name: name_of(user), is_ours })
     }
 
     fn user(&self) -> Option<u32> {
@@ -91,7 +111,9 @@ fn owner(sockets: &str, local: SocketAddr, remote: SocketAddr) -> Option<u32> {
         let mut fields = line.split_whitespace().skip(1);
         let same = fields.next()? == local && fields.next()? == remote;
         // Skips state, queues, timer and retransmissions.
-        same.then(|| fields.nth(4)?.parse().ok()).flatten()
+        let user = same.then(|| fields.nth(4)?.parse().ok()).flatten()?;
+        // A socket that its program has closed has no inode, and is listed as root's.
+        (fields.nth(1)? != "0").then_some(user)
     })
 }
 
@@ -106,29 +128,23 @@ fn in_table(address: SocketAddr) -> String {
     format!("{words}:{:04X}", address.port())
 }
 
-/// A caller that may give admin commands: a program on this machine. There are no accounts for
-/// administrators. All other callers are told why they may not.
+/// Proof that [`super::access`] has let the caller through.
 #[derive(Clone, Debug)]
-pub(super) struct Operator {
-    /// The name of the user that runs the program, if known.
-    user: Option<String>,
-}
+pub(super) struct Operator(Caller);
 
 impl Operator {
-    /// Records an admin command and its answer in the log and in the event history.
-    pub(super) fn note(&self, state: &AdminState, command: &str, answer: Response) -> Response {
-        let said = answer.extensions().get::<AnswerText>().map_or("", |said| said.0.as_str());
-        let user = self.user.as_deref().unwrap_or("somebody on this machine");
-        let well = answer.status().is_success();
-        let text = if well {
-            format!("`{command}` by {user}: {said}")
-        } else {
-            format!("`{command}` by {user} failed: {said}")
-        };
-        match state.node() {
-            Some(ctx) => ctx.node.note(EventKind::Admin, well, text),
-            None => tracing::info!("{text}"),
-        }
+    pub(super) const fn new(caller: Caller) -> Self {
+        Self(caller)
+    }
+
+    /// See [`Caller::mark_long`].
+    pub(super) fn mark_long(&self) {
+        self.0.mark_long();
+    }
+
+    /// Names the command for the audit trail, as it is typed but without secrets.
+    pub(super) fn ran(&self, command: &str, mut answer: Response) -> Response {
+        answer.extensions_mut().insert(CommandLine(command.to_owned()));
         answer
     }
 }
@@ -137,19 +153,13 @@ impl<S: Sync> FromRequestParts<S> for Operator {
     type Rejection = Response;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Response> {
-        let peer = parts.extensions.get::<IpAddr>();
-        match peer.map_or(Some(NOT_LOCAL), |peer| refusal_reason(*peer, &parts.headers)) {
-            Some(why) => Err(answer(StatusCode::FORBIDDEN, "forbidden", why)),
-            None => {
-                let caller = parts.extensions.get::<Caller>().cloned();
-                let found = spawn_blocking(move || caller?.user_name()).await;
-                Ok(Self { user: found.ok().flatten() })
-            }
-        }
+        let refused = || answer(StatusCode::FORBIDDEN, "forbidden", "only operators may do this");
+        parts.extensions.get().cloned().ok_or_else(refused)
     }
 }
 
-const NOT_LOCAL: &str = "only programs on this machine may do this";
+const NOT_LOCAL: &str =
+    "only programs on this machine may do this here: use --operator NAME and the client port";
 
 /// Why the caller is rejected, if it is.
 pub(super) fn refusal_reason(peer: IpAddr, headers: &HeaderMap) -> Option<&'static str> {
@@ -187,11 +197,15 @@ mod tests {
             let client = TcpStream::connect((to.parse::<IpAddr>().unwrap(), port)).unwrap();
             let (server, peer) = listener.accept().unwrap();
             let caller = Caller::new(peer, server.local_addr().unwrap());
-            assert!(caller.is_ours(), "{address} {to}: this process is this user's");
+            assert!(
+                caller.local_user().unwrap().is_ours,
+                "{address} {to}: this process is this user's"
+            );
             assert!(caller.ip().is_loopback());
             let other = SocketAddr::new(peer.ip(), 1);
-            assert!(!Caller::new(other, server.local_addr().unwrap()).is_ours());
+            assert!(Caller::new(other, server.local_addr().unwrap()).local_user().is_none());
             drop(client);
+            assert!(caller.local_user().is_none(), "a closed socket has no owner");
         }
         let at = |address: &str| address.parse::<SocketAddr>().unwrap();
         assert!(Caller::new(at("10.0.0.1:9"), at("10.0.0.1:7301")).ip().is_loopback());

@@ -5,7 +5,8 @@ use super::routes;
 use super::state::AdminState;
 use crate::limits;
 use crate::server::listener::ClientListener;
-use axum::Extension;
+use crate::tls::Stream;
+use axum::Router;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -43,26 +44,9 @@ pub(crate) async fn serve(listener: ClientListener, state: AdminState, stop: Can
             let (stream, peer) = listener.accept().await;
             let Ok(own) = stream.local_addr() else { continue };
             let caller = Caller::new(peer, own);
-            let routes =
-                routes::routes(state.clone(), caller.ip()).layer(Extension(caller.clone()));
-            let service = TowerToHyperService::new(routes);
-            let mut http = hyper::server::conn::http1::Builder::new();
-            http.timer(TokioTimer::new()).header_read_timeout(limits::ADMIN_HEADER);
-            let connection = http.serve_connection(TokioIo::new(stream), service);
-            let stop = stop.clone();
+            let (routes, stop) = (routes::routes(state.clone(), caller.clone()), stop.clone());
             tasks.spawn(async move {
-                let mut connection = pin!(connection);
-                let served = async {
-                    match timeout(limits::ADMIN_TIME, &mut connection).await {
-                        Err(_) if caller.is_long() => {
-                            timeout(limits::BACKUP_TIME, &mut connection).await
-                        }
-                        served => served,
-                    }
-                };
-                if let Some(Ok(Err(error))) = stop.run_until_cancelled(served).await {
-                    tracing::debug!(%peer, %error, "an HTTP connection ended");
-                }
+                stop.run_until_cancelled(serve_connection(stream.into(), routes, &caller)).await;
                 drop(place);
             });
         }
@@ -70,4 +54,19 @@ pub(crate) async fn serve(listener: ClientListener, state: AdminState, stop: Can
     stop.run_until_cancelled(accept).await;
     tasks.close();
     tasks.wait().await;
+}
+
+/// Serves one connection, for a limited time.
+pub(super) async fn serve_connection(stream: Stream, routes: Router, caller: &Caller) {
+    let mut http = hyper::server::conn::http1::Builder::new();
+    http.timer(TokioTimer::new()).header_read_timeout(limits::ADMIN_HEADER);
+    let service = TowerToHyperService::new(routes);
+    let mut connection = pin!(http.serve_connection(TokioIo::new(stream), service));
+    let served = match timeout(limits::ADMIN_TIME, &mut connection).await {
+        Err(_) if caller.is_long() => timeout(limits::BACKUP_TIME, &mut connection).await,
+        served => served,
+    };
+    if let Ok(Err(error)) = served {
+        tracing::debug!(peer = %caller.ip(), %error, "an HTTP connection ended");
+    }
 }

@@ -56,10 +56,9 @@ pub(super) async fn handle(
     };
     let answer = execute(&state, &wanted).await;
     // An answer without text only asks the administrator to confirm the key.
-    if answer.extensions().get::<AnswerText>().is_none() {
-        return answer;
-    }
-    operator.note(&state, &format!("link {word} {}", wanted.who), answer)
+    let is_question = answer.extensions().get::<AnswerText>().is_none();
+    let rest = if is_question { " (only shows the key)" } else { "" };
+    operator.ran(&format!("link {word} {}{rest}", wanted.who), answer)
 }
 
 async fn execute(state: &AdminState, wanted: &LinkRequest) -> Response {

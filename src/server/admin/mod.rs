@@ -1,28 +1,35 @@
 //! The HTTP server for probes, metrics and admin commands. It has a listener of its own, by default
 //! on loopback only, and stays up while the server waits for its database. Probes never ask other
-//! servers.
-//!
-//! ```text
-//! GET  /livez /readyz /metrics /v1/status /v1/events /v1/backup      POST /v1/orders
-//! POST /v1/registration /v1/invitations /v1/links /v1/rooms
-//! ```
+//! servers. Operators reach the same [`routes`] over the client port.
 
+mod access;
 mod accounts;
+mod audit;
 mod backup;
 mod caller;
+mod hooks;
 mod http;
+mod invitations;
 mod links;
 mod metrics;
 mod orders;
+mod peers;
 mod propose;
+mod remote;
 mod reply;
 mod rooms;
 mod routes;
+mod space;
 mod state;
+mod user_lists;
+mod user_messages;
+mod users;
+mod verify;
 
 #[cfg(test)]
 mod tests;
 
 pub(crate) use http::{bind_loopback, serve};
 pub(crate) use metrics::{install, keep};
+pub(crate) use remote::serve_remote;
 pub(crate) use state::{AdminState, ServerPhase};

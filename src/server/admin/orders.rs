@@ -1,5 +1,4 @@
-//! Admin commands about members and leadership, as JSON. Only programs on this machine may send
-//! them.
+//! Admin commands about members and leadership, as JSON.
 
 use super::caller::Operator;
 use super::reply::answer;
@@ -63,7 +62,7 @@ pub(super) async fn handle(
 ) -> Response {
     let (command, dry_run) = (wanted.command_line(), wanted.dry_run);
     let answer = execute(&state, wanted).await;
-    if dry_run { answer } else { operator.note(&state, &command, answer) }
+    operator.ran(&(command + if dry_run { " --dry-run" } else { "" }), answer)
 }
 
 async fn execute(state: &AdminState, wanted: OrderRequest) -> Response {

@@ -11,7 +11,11 @@ pub(super) fn document(code: StatusCode, document: &Value) -> Response {
     (code, kind, printable_json(&document.to_string()).into_owned()).into_response()
 }
 
-/// The text of an answer, for the event history.
+/// The command as an administrator types it, for the audit trail.
+#[derive(Clone, Debug)]
+pub(super) struct CommandLine(pub String);
+
+/// The text of an answer. The audit trail has it if the command failed.
 #[derive(Clone, Debug)]
 pub(super) struct AnswerText(pub String);
 

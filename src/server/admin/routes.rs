@@ -1,7 +1,11 @@
 //! The HTTP routes, and the handlers of probes, metrics, status and events.
 
+use super::caller::Caller;
 use super::state::AdminState;
-use super::{accounts, backup, links, metrics, orders, reply, rooms};
+use super::{
+    access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, rooms,
+    space, user_lists, users, verify,
+};
 use crate::client::status::ask_all;
 use crate::clock::now_ms;
 use crate::limits;
@@ -9,33 +13,56 @@ use crate::report::health::{self, Check};
 use crate::report::{document, judge};
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
+use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
 use serde::Deserialize;
 use serde_json::json;
-use std::net::IpAddr;
 
-/// All routes, for one connection of `peer`.
-pub(super) fn routes(state: AdminState, peer: IpAddr) -> Router {
+/// All routes, for one connection.
+pub(super) fn routes(state: AdminState, caller: Caller) -> Router {
+    let unrecorded = from_fn_with_state(state.clone(), access::unrecorded);
     Router::new()
         .route("/livez", get(livez))
         .route("/readyz", get(readyz))
         .route("/metrics", get(metrics))
         .route("/v1/status", get(status))
         .route("/v1/events", get(events))
-        .route("/v1/backup", get(backup::send))
+        .route("/v1/audit", get(audit::page).route_layer(unrecorded))
+        .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
+        .layer(Extension(caller))
+        .with_state(state)
+}
+
+/// The routes for another server of the cluster.
+pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
+    Router::new()
+        .route("/v1/audit", get(audit::page))
+        .route("/v1/digests", post(verify::digests))
+        .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
+        .layer(Extension(caller))
+        .with_state(state)
+}
+
+/// The routes for administrators only.
+fn commands() -> Router<AdminState> {
+    Router::new()
+        .route("/v1/backup", get(backup::send).post(backup::confirm))
         .route("/v1/orders", post(orders::handle))
         .route(
             "/v1/registration",
             get(accounts::show_registration).post(accounts::set_registration),
         )
-        .route("/v1/invitations", post(accounts::invite))
+        .route("/v1/invitations", get(invitations::list).post(accounts::invite))
+        .route("/v1/invitations/revoke", post(invitations::revoke))
+        .route("/v1/users", get(user_lists::list).post(users::handle))
+        .route("/v1/hooks", get(hooks::list).post(hooks::handle))
         .route("/v1/links", post(links::handle))
         .route("/v1/rooms", get(rooms::list).post(rooms::handle))
-        .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
-        .layer(Extension(peer))
-        .with_state(state)
+        .route("/v1/retention", get(space::show_retention).post(space::set_retention))
+        .route("/v1/quotas", get(space::show_quotas).post(space::set_quota))
+        .route("/v1/verify", post(verify::run))
 }
 
 #[derive(Deserialize)]

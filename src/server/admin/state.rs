@@ -45,6 +45,13 @@ impl AdminState {
         Self { phase, liveness, started: Instant::now(), client, security }
     }
 
+    /// The state for a connection that ends with this node.
+    pub(super) fn of_node(ctx: &Arc<ServerContext>) -> Self {
+        let phase = watch::channel(ServerPhase::Serving(Arc::clone(ctx))).1;
+        let client = ctx.address(ctx.setup.node_id).unwrap_or_default().for_clients();
+        Self::new(phase, ctx.liveness.clone(), client, ctx.security())
+    }
+
     pub(super) const fn security(&self) -> Security {
         self.security
     }

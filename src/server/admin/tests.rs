@@ -1,12 +1,13 @@
-//! HTTP requests and answers, without a socket.
+//! HTTP requests and answers, without a server.
 
+use super::caller::Caller;
 use super::routes::routes;
 use super::state::{AdminState, ServerPhase};
 use crate::client::security::Security;
 use crate::server::liveness::Liveness;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
-use std::net::IpAddr;
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tower::ServiceExt as _;
@@ -43,8 +44,12 @@ fn desk(waiting: bool, beat: Instant) -> Asked {
 }
 
 async fn ask(asked: &Asked, peer: &str, request: Request<Body>) -> (StatusCode, String) {
-    let peer: IpAddr = peer.parse().unwrap();
-    let answer = routes(asked.desk.clone(), peer).oneshot(request).await.unwrap();
+    // The caller's user is looked up by its socket.
+    let listener = TcpListener::bind((HERE, 0)).unwrap();
+    let own = listener.local_addr().unwrap();
+    let socket = TcpStream::connect(own).unwrap();
+    let peer = SocketAddr::new(peer.parse().unwrap(), socket.local_addr().unwrap().port());
+    let answer = routes(asked.desk.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
     let code = answer.status();
     let body = to_bytes(answer.into_body(), 1 << 20).await.unwrap();
     (code, String::from_utf8(body.to_vec()).unwrap())

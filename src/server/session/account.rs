@@ -2,12 +2,13 @@
 //! submitted to the log until this server has applied it, and answered then.
 
 use super::{Account, Failure, PasswordChange, Query, Session};
+use crate::chat::command::{AccountCommand, AddToken, Requester};
 use crate::chat::command::{Command, RemoveDevice, SessionRef, SetPassword};
 use crate::chat::ids::{ChangeId, DeviceId, UserId};
 use crate::chat::refusal::Refusal;
 use crate::chat::state::{Device, State};
 use crate::limits;
-use crate::wire::message::{ChangePassword, DeviceInfo, ServerMsg};
+use crate::wire::message::{ChangePassword, DeviceInfo, NewToken, ServerMsg};
 use std::cmp::Reverse;
 use std::time::{Duration, Instant};
 
@@ -54,6 +55,31 @@ impl Session {
         let by = SessionRef { device: own.device, epoch: own.epoch };
         let command = RemoveDevice { user: own.user, device, by, change };
         self.propose_change(request, change, Command::RemoveDevice(command), now);
+    }
+
+    pub(super) fn on_new_token(
+        &mut self,
+        own: Account,
+        request: u32,
+        token: NewToken,
+        now: Instant,
+    ) {
+        let NewToken { device, token_hash, label, no_replay } = token;
+        let (user, change) = (own.user, ChangeId(self.unique()));
+        let by = Requester::User { user, by: SessionRef { device: own.device, epoch: own.epoch } };
+        let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
+        // Older servers must not get the command at all.
+        if let Some(Err(refusal)) = self.setup.state.read(|r| r.state.token_outcome(&add)) {
+            return self.refuse(request, refusal, "");
+        }
+        if self.admit(request) {
+            self.propose_change(
+                request,
+                change,
+                Command::Account(AccountCommand::AddToken(add)),
+                now,
+            );
+        }
     }
 
     pub(super) fn on_change_password(&mut self, user: UserId, wanted: ChangePassword) {
@@ -121,6 +147,9 @@ impl Session {
             Command::RemoveDevice(r) => state.device(r.device).is_some_and(|d| d.row.revoked),
             Command::SetPassword(s) => {
                 state.user(s.user).is_some_and(|user| user.password_hash == s.password_hash)
+            }
+            Command::Account(AccountCommand::AddToken(add)) => {
+                state.token_outcome(add) == Some(Ok(()))
             }
             Command::ChangeRoom(change) => state.shows(change),
             _ => false,

@@ -120,6 +120,12 @@ impl Session {
                 self.on_fetch_message(account.user, request, conversation, message);
             }
             ClientMsg::Lookup { request, name } => self.on_lookup(account.user, request, &name),
+            ClientMsg::NewToken { request, token } => {
+                self.on_new_token(account, request, token, now)
+            }
+            ClientMsg::IrcAccess { request } => {
+                self.request(request, Query::IrcAccess { request, user: account.user })
+            }
             ClientMsg::Devices { request } => self.on_devices(account, request),
             ClientMsg::Revoke { request, device } => self.on_revoke(account, request, device, now),
             ClientMsg::Certify { request } => self.on_certify(account, request),

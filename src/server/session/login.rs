@@ -1,5 +1,6 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
+use super::audit::LoginResult;
 use super::signature;
 use super::{Account, Failure, Output, PeerKind, Phase, Query, Session, Verified};
 use crate::chat::command::{AddDevice, Attach, Command, Register};
@@ -11,8 +12,8 @@ use crate::limits;
 use crate::server::backup::succession::{self, is_copy};
 use crate::server::replica::AppliedState;
 use crate::wire::message::{
-    Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
-    HAS_SEARCH, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, Welcome,
+    ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
+    HAS_SEARCH, HAS_TOKENS, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, Welcome,
 };
 use crate::wire::proof::login;
 use crate::wire::{self, invitation};
@@ -67,6 +68,7 @@ pub(super) struct ProposedLogin {
 
 impl Session {
     pub(super) fn on_login_message(&mut self, message: ClientMsg, now: Instant) {
+        self.note_claimed_name(&message);
         match (&self.phase, message) {
             (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
             (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for.is_some() => {
@@ -108,6 +110,7 @@ impl Session {
         }
         self.knows_rooms = hello.features & ROOMS != 0;
         self.knows_edits = hello.features & EDITS != 0;
+        self.knows_accounts = hello.features & ACCOUNTS != 0;
         self.presence.watch(hello.features & PRESENCE != 0);
         match hello.purpose {
             purpose if self.relayed_for.is_some() && purpose != Purpose::Chat => {
@@ -115,10 +118,11 @@ impl Session {
             }
             Purpose::Where => self.ask(Query::Where),
             Purpose::Status => self.ask(Query::Status(hello.events_after)),
-            Purpose::Link | Purpose::Visit if identity.is_none() => {
+            Purpose::Link | Purpose::Visit | Purpose::Admin if identity.is_none() => {
                 self.close_with(&self.waiting_for());
             }
             Purpose::Link => self.hand_off(PeerKind::Cluster),
+            Purpose::Admin => self.hand_off(PeerKind::Operator),
             Purpose::Visit => {
                 self.phase = Phase::Locating { device: None };
                 self.ask(Query::Destination { placed: hello.placed });
@@ -184,7 +188,7 @@ impl Session {
             (meta.cluster, meta.former.clone(), meta.format)
         });
         let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
-        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | edits;
+        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits;
         self.setup.features | succession::features(cluster, &former) | known
     }
 
@@ -201,6 +205,7 @@ impl Session {
 
     /// Refuses a login attempt. The client may try again.
     fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
+        self.note_failed_login(LoginResult::Refused(refusal));
         self.refuse(0, refusal, text);
     }
 
@@ -333,6 +338,10 @@ impl Session {
             return;
         };
         match result {
+            Err(busy @ Failure::Busy(_)) => {
+                self.note_failed_login(LoginResult::Deferred);
+                self.defer_login(busy);
+            }
             Err(failure) => self.defer_login(failure),
             Ok(None) => self.refuse_login(wrong, ""),
             Ok(Some(Verified { user, passwords, token })) => {
@@ -427,6 +436,12 @@ impl Session {
     pub(super) fn on_attached(&mut self, session: LoginId, user: UserId, epoch: u64) {
         let Some((device, login)) = self.take_proposed_login(session) else { return };
         let (token, name) = (login.token, login.name.as_str().to_owned());
+        let result = match login.command {
+            Command::Register(_) => LoginResult::Registered,
+            Command::AddDevice(_) => LoginResult::WithPassword,
+            _ => LoginResult::WithToken,
+        };
+        self.note_login(name.clone(), result);
         self.phase = Phase::Authenticated(Account { user, device, epoch });
         self.out.push(Output::FinishLogin { user, device, epoch });
         self.send(ServerMsg::Authenticated { user, name, token });

@@ -2,6 +2,7 @@
 //! replicated state directly, and sends a query for everything that takes time.
 
 mod account;
+mod audit;
 mod delivery;
 mod live;
 mod login;
@@ -27,12 +28,14 @@ use super::replica::StateReader;
 use crate::chat::command::Command;
 use crate::chat::event::{Event, Outcome};
 use crate::chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
+use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
 use crate::limits;
 use crate::raft::SubmitError;
-use crate::wire::client::for_older_client;
+use crate::wire::client::{for_older_client, with_older_refusals};
 use crate::wire::message::{ClientMsg, ClusterState, OutcomeRun, ServerAddress, ServerMsg};
 use account::PendingChange;
+use audit::LoginAttempt;
 use bytes::Bytes;
 use delivery::Delivery;
 use login::Attempt;
@@ -160,6 +163,11 @@ pub(crate) struct Session {
     knows_rooms: bool,
     /// The client knows edits, deletions and reactions; else it gets them as texts.
     knows_edits: bool,
+    /// The client knows the refusals about disabled accounts and quotas.
+    knows_accounts: bool,
+    /// The name in the login that is in progress.
+    claimed_name: Option<UserName>,
+    logins: Vec<LoginAttempt>,
     /// Feature bits that the client was told.
     told_features: u64,
     presence: PresenceFeed,
@@ -190,6 +198,9 @@ impl Session {
             changes: BTreeMap::new(),
             knows_rooms: false,
             knows_edits: false,
+            knows_accounts: false,
+            claimed_name: None,
+            logins: Vec::new(),
             told_features: 0,
             presence: PresenceFeed::new(now),
             pushed: 0,
@@ -219,6 +230,12 @@ impl Session {
     #[cfg(test)]
     pub(crate) fn is_closed(&self) -> bool {
         matches!(self.phase, Phase::Closed)
+    }
+
+    /// Whether everything known was pushed.
+    #[must_use]
+    pub(crate) fn is_caught_up(&self) -> bool {
+        matches!(&self.phase, Phase::Live(live) if live.delivery.is_caught_up())
     }
 
     /// Whether everything known was pushed and acknowledged.
@@ -343,6 +360,8 @@ impl Session {
             Event::Changed { change, result, .. } => self.on_changed(change, result),
             Event::RoomChanged { room } => self.on_room_changed(room, None),
             Event::RoleChanged { room, user } => self.on_room_changed(room, Some(user)),
+            // Only IRC clients mark what they have read by time.
+            Event::ReadTime { .. } => {}
             // The hub has handled it already.
             Event::Revoked { .. }
             | Event::Founded
@@ -504,6 +523,7 @@ impl Session {
     }
 
     fn send(&mut self, message: ServerMsg) {
+        let message = if self.knows_accounts { message } else { with_older_refusals(message) };
         self.out.push(Output::Send(message));
     }
 

@@ -61,6 +61,8 @@ pub(crate) enum PeerKind {
     Cluster,
     /// A device of another cluster's user, to be relayed there.
     Guest,
+    /// Admin commands.
+    Operator,
 }
 
 /// A query of a session.
@@ -114,6 +116,8 @@ pub(crate) enum Query {
         user: UserId,
         device: DeviceId,
     },
+    /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
+    IrcAccess { request: u32, user: UserId },
     /// Find a user by name. Answered with [`QueryResult::Request`].
     Lookup {
         /// The client's request number.

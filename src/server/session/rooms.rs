@@ -28,6 +28,11 @@ impl Session {
         if !self.has_rooms() {
             return self.refuse(request, Refusal::NotUpgraded, "");
         }
+        if action.needs_admin_format()
+            && self.setup.state.read(|r| r.state.check_admin_format()).is_err()
+        {
+            return self.refuse(request, Refusal::OldServers, "");
+        }
         let action = match folded(action, own.user) {
             Ok(action) => action,
             Err(text) => return self.refuse(request, Refusal::RoomNameInvalid, text),
@@ -176,7 +181,9 @@ pub(super) fn describe(
             version: row.version,
             role: room.role(user),
             notify: own.map_or_else(Default::default, |own| own.notify),
-            visible_from: own.map_or(row.shared_from.unwrap_or(0), |own| own.visible_from),
+            visible_from: own
+                .map_or(row.shared_from.unwrap_or(0), |own| own.visible_from)
+                .max(if row.space.removed_upto > 0 { row.space.removed_upto + 1 } else { 0 }),
             pushed_from: row.last_seq + 1,
             read: counts.map_or(0, |own| own.read),
             unread: counts.map_or(0, |own| room.unread(own)),

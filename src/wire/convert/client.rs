@@ -52,6 +52,8 @@ impl From<&ClientMsg> for Frame {
             ClientMsg::Lookup { request, name } => {
                 Self::Lookup(pb::Lookup { request: *request, name: name.clone() })
             }
+            ClientMsg::NewToken { request, token } => Self::NewToken(token.encode(*request)),
+            &ClientMsg::IrcAccess { request } => Self::AskIrcAccess(pb::AskIrcAccess { request }),
             ClientMsg::Devices { request } => Self::Devices(pb::Devices { request: *request }),
             ClientMsg::Revoke { request, device } => {
                 Self::Revoke(pb::Revoke { request: *request, device: bytes(&device.0) })
@@ -128,6 +130,8 @@ impl TryFrom<pb::ClientFrame> for ClientMsg {
                 message: need(f.message, "message id")?.try_into()?,
             },
             Frame::Lookup(l) => Self::Lookup { request: l.request, name: l.name },
+            Frame::NewToken(t) => Self::NewToken { request: t.request, token: t.try_into()? },
+            Frame::AskIrcAccess(a) => Self::IrcAccess { request: a.request },
             Frame::Devices(d) => Self::Devices { request: d.request },
             Frame::Revoke(r) => Self::Revoke { request: r.request, device: device(&r.device)? },
             Frame::ChangePassword(c) => Self::ChangePassword(ChangePassword {
@@ -243,6 +247,7 @@ impl From<&Hello> for pb::Hello {
             Purpose::Status => 3,
             Purpose::Link => 4,
             Purpose::Visit => 5,
+            Purpose::Admin => 6,
         };
         Self {
             min: h.min,
@@ -267,6 +272,7 @@ impl TryFrom<pb::Hello> for Hello {
             3 => Purpose::Status,
             4 => Purpose::Link,
             5 => Purpose::Visit,
+            6 => Purpose::Admin,
             _ => return Err(WireError::Unknown("purpose")),
         };
         if purpose == Purpose::Chat {

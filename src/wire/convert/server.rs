@@ -54,6 +54,7 @@ impl From<&ServerMsg> for Frame {
                 name: name.clone(),
                 conversation: conversation.map_or(0, |id| id.0),
             }),
+            ServerMsg::IrcAccess { request, access } => Self::IrcAccess(access.encode(*request)),
             ServerMsg::Devices { request, devices } => {
                 Self::DeviceList(pb::DeviceList { request: *request, devices: each(devices) })
             }
@@ -138,6 +139,7 @@ impl TryFrom<pb::ServerFrame> for ServerMsg {
                 name: f.name,
                 conversation: (f.conversation != 0).then_some(ConversationId(f.conversation)),
             },
+            Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: a.try_into()? },
             Frame::DeviceList(l) => Self::Devices { request: l.request, devices: all(l.devices)? },
             Frame::Certified(c) => Self::Certified {
                 request: c.request,

@@ -11,11 +11,13 @@ pub(crate) use log::{command, export, mark, write};
 pub(crate) use presence::peer_presence;
 
 use super::code::{Cause, Code, EventKind, KnownCode, Role};
+use super::irc_access::{IrcAccess, NewToken};
 use super::message::{
     Ack, ChangePassword, ClientMsg, ClusterState, ConversationInfo, Credentials, Cursor,
     DeviceCertificate, DeviceInfo, Fetch, Hello, MarkEntry, Matches, Member, OutcomeRun, Purpose,
     Ready, Search, SendRun, ServerAddress, ServerMsg, Status, Welcome, Where,
 };
+use super::space_status::SpaceStatus;
 use super::statement::{Elections, Event, LastLeader, Load, MemberView, PeerView};
 use crate::chat::command::Target;
 use crate::chat::event::Outcome;
@@ -144,7 +146,14 @@ fn mark_entry(rng: &mut StdRng) -> MarkEntry {
 }
 
 fn hello(rng: &mut StdRng) -> Hello {
-    let all = [Purpose::Chat, Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit];
+    let all = [
+        Purpose::Chat,
+        Purpose::Where,
+        Purpose::Status,
+        Purpose::Link,
+        Purpose::Visit,
+        Purpose::Admin,
+    ];
     let purpose = all[rng.random_range(0..all.len())];
     Hello {
         min: small(rng),
@@ -173,7 +182,7 @@ fn send_run(rng: &mut StdRng) -> SendRun {
 }
 
 pub(crate) fn client_msg(rng: &mut StdRng) -> ClientMsg {
-    match rng.random_range(0..23) {
+    match rng.random_range(0..25) {
         0 => ClientMsg::Hello(hello(rng)),
         1 => ClientMsg::Register(credentials(rng)),
         2 => ClientMsg::Login(Credentials { invite: String::new(), ..credentials(rng) }),
@@ -200,6 +209,8 @@ pub(crate) fn client_msg(rng: &mut StdRng) -> ClientMsg {
             new: text(rng),
             keep_devices: rng.random(),
         }),
+        23 => ClientMsg::IrcAccess { request: small(rng) },
+        24 => ClientMsg::NewToken { request: small(rng), token: new_token(rng) },
         12 => ClientMsg::Certify { request: small(rng) },
         13 => ClientMsg::Visit { certificate: certificate(rng), signature: blob(rng, 64) },
         14 => {
@@ -429,6 +440,10 @@ fn status(rng: &mut StdRng) -> Status {
         format: rng.random(),
         known_format: rng.random(),
         format_since_ms: rng.random(),
+        space: rng.random::<bool>().then(|| space_status(rng)),
+        registration: rng.random::<u8>().to_string(),
+        backup_at_ms: rng.random::<bool>().then(|| rng.random()),
+        is_copy: rng.random(),
     }
 }
 
@@ -444,7 +459,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 
 pub(crate) fn server_msg(rng: &mut StdRng) -> ServerMsg {
     let (request, retry_after_ms) = (small(rng), small(rng));
-    match rng.random_range(0..27) {
+    match rng.random_range(0..28) {
         0 => ServerMsg::Welcome(welcome(rng)),
         1 => ServerMsg::Redirect(address(rng)),
         2 => ServerMsg::Where(where_(rng)),
@@ -478,6 +493,7 @@ pub(crate) fn server_msg(rng: &mut StdRng) -> ServerMsg {
         16 => ServerMsg::Devices { request, devices: list(rng, 0, device_info) },
         17 => ServerMsg::Done { request },
         18 => ServerMsg::Certified { request, certificate: certificate(rng) },
+        27 => ServerMsg::IrcAccess { request, access: irc_access(rng) },
         19 => ServerMsg::Visiting,
         20 => ServerMsg::RoomList { request, rooms: list(rng, 0, info), more: rng.random() },
         21 => {
@@ -492,5 +508,37 @@ pub(crate) fn server_msg(rng: &mut StdRng) -> ServerMsg {
         24 => ServerMsg::Searched { request, searched: rng.random(), more: rng.random() },
         25 => ServerMsg::Presence(presence::news(rng)),
         _ => ServerMsg::Cluster(cluster_state(rng)),
+    }
+}
+
+fn space_status(rng: &mut StdRng) -> SpaceStatus {
+    SpaceStatus {
+        bytes: rng.random(),
+        max_bytes: rng.random(),
+        max_age_s: rng.random(),
+        rooms_with_retention: rng.random(),
+        removed: rng.random(),
+        quota: rng.random(),
+        users_near_quota: rng.random(),
+        removal_lag_s: rng.random(),
+    }
+}
+
+fn new_token(rng: &mut StdRng) -> NewToken {
+    NewToken {
+        device: device(rng),
+        token_hash: rng.random(),
+        label: text(rng),
+        no_replay: rng.random(),
+    }
+}
+
+fn irc_access(rng: &mut StdRng) -> IrcAccess {
+    IrcAccess {
+        hosts: list(rng, 0, text),
+        port: rng.random(),
+        tls: rng.random(),
+        fingerprint: blob(rng, 32).to_vec(),
+        tokens: list(rng, 0, |rng| (device(rng), text(rng))),
     }
 }

@@ -38,7 +38,7 @@ fn the_past_outlives_a_restart_of_all_servers() {
     let admin: Vec<_> = all.iter().filter(|e| e["kind"] == "admin").collect();
     let transfer = format!("leader transfer {other}");
     for command in ["registration invite", "invite --valid", "registration closed", &transfer] {
-        let told = |e: &&&Value| e["text"].as_str().unwrap().starts_with(&format!("`{command}"));
+        let told = |e: &&&Value| e["text"].as_str().unwrap().contains(&format!("ran `{command}"));
         let told = admin.iter().find(told).unwrap_or_else(|| panic!("no {command} in {admin:?}"));
         let text = told["text"].as_str().unwrap();
         let log = |node_id| cluster.log(node_id).contains(text);

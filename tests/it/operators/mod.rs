@@ -6,7 +6,9 @@ mod leaders;
 mod members;
 mod moves;
 pub mod probes;
+mod remote;
 mod rolling;
+mod verify;
 
 use crate::harness::Cluster;
 use std::io::{Read, Write};

@@ -5,6 +5,7 @@ mod client;
 mod door;
 mod guests;
 mod hostile;
+mod irc;
 mod presence;
 mod reads;
 mod rooms_cost;

@@ -1,0 +1,73 @@
+//! Reads the audit trails of all servers through one of them.
+
+use super::args::AdminArgs;
+use super::http::{self, Endpoint, Error};
+use super::{Answer, endpoints, nobody, read};
+use crate::cli::outcome::{Failure, Kind};
+use crate::report::audit::{Page, Record};
+use crate::wire::statement::Status;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+pub(in crate::cli) struct AuditReader {
+    admin: AdminArgs,
+    /// The one that answered last is first.
+    endpoints: Vec<Endpoint>,
+    timeout: Duration,
+    /// The ID after which reading starts, and how far it has come for each node.
+    start: u64,
+    read: BTreeMap<u32, u64>,
+}
+
+impl AuditReader {
+    pub(in crate::cli) async fn new(
+        admin: AdminArgs,
+        from_ms: u64,
+        timeout: Duration,
+    ) -> Result<Self, Failure> {
+        let (endpoints, start) = (endpoints(&admin).await?, from_ms.saturating_mul(1000));
+        Ok(Self { admin, endpoints, timeout, start, read: BTreeMap::new() })
+    }
+
+    /// Passes on the records of this server that were not read yet.
+    pub(in crate::cli) async fn read(
+        &mut self,
+        server: &Status,
+        mut take: impl FnMut(Record),
+    ) -> Result<(), Failure> {
+        loop {
+            let after = self.read.get(&server.seat).copied().unwrap_or(self.start);
+            let page = self.page(&format!("/v1/audit?node={}&after={after}", server.seat)).await?;
+            if page.cluster != server.cluster.to_string() {
+                let text = "the server on this machine belongs to another cluster: add --operator";
+                return Err(Failure::text(Kind::Auth, text));
+            }
+            let last = page.records.last().map_or(after, |record| record.id);
+            self.read.insert(server.seat, last);
+            page.records.into_iter().for_each(&mut take);
+            if !page.more || last <= after {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn page(&mut self, path: &str) -> Result<Page, Failure> {
+        let (mut unreachable, mut failed) = (Vec::new(), None);
+        for _ in 0..self.endpoints.len() {
+            let Some(at) = self.endpoints.first() else { break };
+            match http::ask_within(at, path, None, self.timeout).await {
+                Ok(document) => match (Page::deserialize(&document), read(&document)) {
+                    (Ok(page), _) => return Ok(page),
+                    (_, Answer::Failed(why)) if why.kind == Kind::Auth => return Err(why),
+                    (_, Answer::Failed(why)) => failed = Some(why),
+                    (Err(why), _) => failed = Some(Failure::new(Kind::Data, why)),
+                },
+                Err(Error::Login(why)) => return Err(why),
+                Err(why) => unreachable.push(format!("{at}: {why}")),
+            }
+            self.endpoints.rotate_left(1);
+        }
+        Err(failed.unwrap_or_else(|| Failure::text(Kind::Again, nobody(&self.admin, &unreachable))))
+    }
+}

@@ -1,0 +1,175 @@
+//! Logs an operator in at a client port. The password goes only to a cluster whose key is known.
+
+use super::args::AdminArgs;
+use super::http::{Endpoint, Error};
+use crate::chat::password::prepared;
+use crate::chat::refusal::Refusal;
+use crate::chat::text::printable;
+use crate::cli::args::{TargetArgs, TrustArgs};
+use crate::cli::connect::{ask, confirm, password_from, targets};
+use crate::cli::outcome::{Failure, Kind};
+use crate::client::admin::{Connection, Greeted, LoginError};
+use crate::client::names;
+use crate::client::security::{Pins, Security};
+use crate::config;
+use crate::tls::{Fingerprint, KeyChanged};
+use crate::wire::message::{ClientMsg, Credentials, Welcome};
+use std::io::{self, IsTerminal};
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+
+/// A session is used again only well before the server closes it for being idle, or old: the
+/// outcome of a command would be unknown then.
+const MAX_IDLE: Duration = Duration::from_secs(2);
+const MAX_AGE: Duration = Duration::from_secs(55);
+
+/// A process acts as one operator, and asks for the password once.
+static LOGIN: OnceLock<OperatorLogin> = OnceLock::new();
+
+pub(in crate::cli) struct OperatorLogin {
+    name: String,
+    known: Mutex<Known>,
+}
+
+struct Known {
+    key: Option<Fingerprint>,
+    password: Option<String>,
+    idle: Option<Session>,
+}
+
+pub(super) struct Session {
+    pub connection: Connection,
+    address: String,
+    opened: Instant,
+    used: Instant,
+}
+
+/// The client ports to try, first the one that answered last.
+pub(super) async fn endpoints(name: &str, args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
+    let given = &args.operator;
+    if let Some(wrong) = given.server.iter().find(|server| names::split(server).is_none()) {
+        let text = format!("--server {wrong:?}: write it as HOST:PORT, for example 10.0.0.1:7101");
+        return Err(Failure::usage(text));
+    }
+    let trust = TrustArgs { fingerprint: given.server_fingerprint, insecure_plain: false };
+    let target = TargetArgs { nodes: args.nodes.clone(), node: given.server.clone(), trust };
+    let login = match LOGIN.get() {
+        Some(login) => login,
+        None => {
+            let password =
+                given.operator_password_file.as_deref().map(password_from).transpose()?;
+            // Other users of a server's machine may not read its keys.
+            let key = target.security().ok().and_then(|security| security.expected);
+            let known = Mutex::new(Known { key, password, idle: None });
+            LOGIN.get_or_init(|| OperatorLogin { name: name.to_owned(), known })
+        }
+    };
+    let mut addresses = targets(&target)?;
+    if let Some(last) = &login.known.lock().await.idle {
+        addresses.sort_by_key(|address| *address != last.address);
+    }
+    Ok(addresses.into_iter().map(|address| Endpoint::Remote(address, login)).collect())
+}
+
+impl OperatorLogin {
+    pub(super) async fn session(&self, address: &str) -> Result<Session, Error> {
+        let mut known = self.known.lock().await;
+        if let Some(mut session) = known.idle.take_if(|session| session.address == address)
+            && session.used.elapsed() < MAX_IDLE
+            && session.opened.elapsed() < MAX_AGE
+            && session.connection.is_ready().await
+        {
+            return Ok(session);
+        }
+        let failed = |error| error_of(address, error);
+        if known.key.is_none() {
+            // On a connection of its own, since the server does not wait for people.
+            let greeted = Greeted::connect(address, Security::of(None)).await.map_err(failed)?;
+            let key = greeted.key().ok_or_else(|| Error::Connect("it has no key".to_owned()))?;
+            check_key(address, &greeted.welcome, key).await.map_err(Error::Login)?;
+            known.key = Some(key);
+        }
+        let password = match known.password.clone() {
+            Some(password) => password,
+            None => self.ask_password().await.map_err(Error::Login)?,
+        };
+        known.password = Some(password.clone());
+        let mut connection = self.log_in(address, known.key, prepared(&password)).await;
+        // Version 0.1.0 has set passwords as they were typed.
+        if matches!(connection, Err(LoginError::Refused(Refusal::BadCredentials, _)))
+            && prepared(&password) != password
+        {
+            connection = self.log_in(address, known.key, password).await;
+        }
+        let (connection, now) = (connection.map_err(failed)?, Instant::now());
+        Ok(Session { connection, address: address.to_owned(), opened: now, used: now })
+    }
+
+    /// Keeps a session for the next request.
+    pub(super) async fn keep(&self, session: Session) {
+        self.known.lock().await.idle = Some(Session { used: Instant::now(), ..session });
+    }
+
+    async fn log_in(
+        &self,
+        address: &str,
+        key: Option<Fingerprint>,
+        password: String,
+    ) -> Result<Connection, LoginError> {
+        let credentials = Credentials { name: self.name.clone(), password, ..Default::default() };
+        let greeted = Greeted::connect(address, Security::of(key)).await?;
+        greeted.log_in(&ClientMsg::Login(credentials)).await
+    }
+
+    async fn ask_password(&self) -> Result<String, Failure> {
+        if !(io::stdin().is_terminal() || io::stderr().is_terminal()) {
+            let text = "a password is needed: use --operator-password-file, or a terminal";
+            return Err(Failure::text(Kind::Auth, text));
+        }
+        ask(format!("Password for operator {}: ", self.name), None).await
+    }
+}
+
+fn error_of(address: &str, error: LoginError) -> Error {
+    let kind = match &error {
+        LoginError::Unreachable(why) if KeyChanged::of(why).is_none() => {
+            return Error::Connect(why.to_string());
+        }
+        LoginError::Busy(_) => Kind::Again,
+        LoginError::Unreachable(_) | LoginError::Refused(..) => Kind::Auth,
+    };
+    Error::Login(Failure::text(kind, printable(&format!("{address}: {error}"))))
+}
+
+/// Accepts the key that this user's chat knows the cluster by. Asks about a new one, and remembers
+/// it.
+async fn check_key(address: &str, welcome: &Welcome, key: Fingerprint) -> Result<(), Failure> {
+    let state = std::env::var_os("RUSTCHAT_STATE").filter(|dir| !dir.is_empty());
+    let state = state.map(PathBuf::from).or_else(|| config::dirs::state().ok());
+    let mut pins = Pins::load(state.as_deref())?;
+    if pins.of(welcome.cluster) == Some(key) {
+        return Ok(());
+    }
+    let refused = |text: String| Err(Failure::text(Kind::Auth, text));
+    if let Some(known) = pins.instead_of(welcome.cluster, &welcome.cluster_name, Some(key)) {
+        return refused(format!(
+            "{address} has the key {key}, but this cluster is known by {known}: the password was \
+             not sent. If `rustchat keys show` on a server prints the new key, name it with \
+             --server-fingerprint"
+        ));
+    }
+    let new = format!("cluster at {address} is new here, and has the key {key}");
+    if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
+        return refused(format!(
+            "the {new}: compare it with `rustchat keys show` on a server, then name it with \
+             --server-fingerprint"
+        ));
+    }
+    let question = "Does `rustchat keys show` on a server print the same (yes/no)? ";
+    if !confirm(format!("The {new}\n{question}")).await? {
+        return refused("not trusted: nothing was sent to it".to_owned());
+    }
+    Ok(pins.add(welcome.cluster, &welcome.cluster_name, key)?)
+}

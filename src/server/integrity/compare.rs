@@ -1,0 +1,149 @@
+//! Compares the digests of all servers, and finds those that no majority agrees with.
+
+use super::digest::{Digests, Question, WRITES};
+use crate::report::verification::{NodeResult, Verification};
+use futures::future::join_all;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+
+/// The history is compared in so many ranges of log entries, which locates a difference.
+const RANGES: u64 = 16;
+/// How often a range is read before it is left out, because its messages keep being removed.
+const ROUNDS: usize = 8;
+
+pub(crate) trait Servers: Sync {
+    fn ask(
+        &self,
+        node_id: u32,
+        question: Question,
+    ) -> impl Future<Output = io::Result<Digests>> + Send;
+}
+
+type Results = BTreeMap<u32, NodeResult>;
+type Answers = BTreeMap<u32, Digests>;
+
+/// Compares the servers at the marked entry `index`, and tells each its result.
+pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64) -> Verification {
+    let result = |id: &u32| (*id, NodeResult { id: id.to_string(), ..NodeResult::default() });
+    let mut results: Results = node_ids.iter().map(result).collect();
+    let states = ask_all(servers, &mut results, Question::State { index }).await;
+    let parts: BTreeSet<_> = states.values().flat_map(|state| state.parts.keys()).collect();
+    for (id, own) in &states {
+        let result = results.entry(*id).or_default();
+        (result.hash, result.rows) = (own.parts.get(WRITES).cloned(), own.rows);
+        for part in &parts {
+            if !has_majority(&states, |other| other.parts.get(*part) == own.parts.get(*part)) {
+                result.differs.push((*part).clone());
+            }
+        }
+    }
+    let (mut skipped, width) = (Vec::new(), index / RANGES + 1);
+    for range in 0..=index / width {
+        let (from, to) = (range * width, index.min((range + 1) * width - 1));
+        let Some(answers) = settled(servers, &mut results, Question::History { from, to }).await
+        else {
+            skipped.push((from, to));
+            continue;
+        };
+        for (id, own) in &answers {
+            let result = results.entry(*id).or_default();
+            result.rows += own.rows;
+            if own.parts.is_empty() || !has_majority(&answers, |other| other == own) {
+                result.differs.push(format!("messages of log entries {from} to {to}"));
+            }
+        }
+    }
+    let compared = results.values().filter(|result| result.error.is_none()).count();
+    for (id, result) in &results {
+        // A server that was compared with too few others keeps an earlier finding.
+        if result.error.is_none() && (2 * compared > results.len() || !result.differs.is_empty()) {
+            drop(servers.ask(*id, Question::Verdict { differs: result.differs.clone() }).await);
+        }
+    }
+    Verification::new(index, results.into_values().collect(), skipped)
+}
+
+fn has_majority(answers: &Answers, agrees: impl Fn(&Digests) -> bool) -> bool {
+    2 * answers.values().filter(|other| agrees(other)).count() > answers.len()
+}
+
+/// Reads a range until all servers agree, or each repeats its answer.
+///
+/// Deletions and retention change old rows, and reach the servers at different times. But each round
+/// begins with a quorum read, so it sees every change that any server saw in the round before. A
+/// difference that two rounds have in common is therefore real.
+async fn settled(
+    servers: &impl Servers,
+    results: &mut Results,
+    range: Question,
+) -> Option<Answers> {
+    let mut before = Answers::new();
+    for _ in 0..ROUNDS {
+        let answers = ask_all(servers, results, range.clone()).await;
+        let first = answers.values().next();
+        if answers == before || answers.values().all(|answer| Some(answer) == first) {
+            return Some(answers);
+        }
+        before = answers;
+    }
+    None
+}
+
+/// Asks the servers that have answered so far.
+async fn ask_all(servers: &impl Servers, results: &mut Results, question: Question) -> Answers {
+    let mut ids: Vec<u32> = results.keys().copied().collect();
+    ids.retain(|id| results.get(id).is_some_and(|result| result.error.is_none()));
+    let asked: Vec<_> = ids.iter().map(|id| servers.ask(*id, question.clone())).collect();
+    let mut answers = Answers::new();
+    for (answer, id) in join_all(asked).await.into_iter().zip(ids) {
+        match answer {
+            Ok(digests) => drop(answers.insert(id, digests)),
+            Err(why) => results.entry(id).or_default().error = Some(why.to_string()),
+        }
+    }
+    answers
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::verification::Verdict;
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    /// Three servers. The function gives the content of log entry 100, by round and node ID.
+    struct Scripted(fn(u32, u32) -> Option<u32>, AtomicU32);
+
+    impl Servers for Scripted {
+        async fn ask(&self, node_id: u32, question: Question) -> io::Result<Digests> {
+            let content = match question {
+                Question::History { from, to } if (from..=to).contains(&100) => {
+                    self.0(self.1.fetch_add(1, Ordering::Relaxed) / 3, node_id)
+                }
+                _ => Some(0),
+            };
+            let hash = content.ok_or(io::ErrorKind::TimedOut)?.to_string();
+            Ok(Digests { parts: BTreeMap::from([(String::new(), hash)]), rows: 1 })
+        }
+    }
+
+    /// The verdict, the servers that differ, and the number of ranges left out.
+    async fn outcome(content: fn(u32, u32) -> Option<u32>) -> (Verdict, String, usize) {
+        let found = compare(&Scripted(content, AtomicU32::new(0)), &[1, 2, 3], 100).await;
+        let differ = found.nodes.iter().filter(|node| !node.differs.is_empty());
+        (found.verdict, differ.map(|node| node.id.as_str()).collect(), found.skipped.len())
+    }
+
+    #[tokio::test]
+    async fn a_lasting_difference_counts_and_a_deletion_in_progress_does_not() {
+        let late = outcome(|round, id| Some(u32::from(round > 0 || id == 1))).await;
+        assert_eq!(late, (Verdict::Equal, String::new(), 0));
+        let moving = outcome(|round, id| Some(3 * round + id)).await;
+        assert_eq!(moving, (Verdict::Equal, String::new(), 1));
+        let lasting = outcome(|_, id| Some(u32::from(id == 2))).await;
+        assert_eq!(lasting, (Verdict::Diverged, "2".to_owned(), 0));
+        let tie = outcome(|_, id| (id < 3).then_some(id)).await;
+        assert_eq!(tie, (Verdict::Diverged, "12".to_owned(), 0));
+        let silent = outcome(|_, id| (id < 3).then_some(0)).await;
+        assert_eq!(silent, (Verdict::Incomplete, String::new(), 0));
+    }
+}

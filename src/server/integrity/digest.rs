@@ -1,0 +1,176 @@
+//! Hashes one server's data for `verify`. The state is hashed while apply stands at a marked log
+//! entry, so all servers hash the same state, whatever the load. The history is read afterwards.
+
+use super::{Check, set_diverged};
+use crate::chat::command::Command;
+use crate::chat::ids::ConversationId;
+use crate::chat::state::State;
+use crate::limits;
+use crate::server::context::{ServerContext, lock};
+use crate::server::replica::StateReader;
+use crate::store::record::Row;
+use crate::store::{Removals, Store, StoreError};
+use crate::wire::{log, stored};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::LazyLock;
+use std::time::Duration;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+/// The name of the part that is the rolling hash of all writes.
+pub(super) const WRITES: &str = "applied writes";
+/// The name of the part that is a range of the history.
+const HISTORY: &str = "messages";
+/// Marked entries whose digests are kept, for verifications that run at the same time.
+const KEPT: usize = 16;
+/// Time for a server to reach the marked entry.
+const CATCH_UP: Duration = Duration::from_secs(20);
+/// The marker is submitted this often, and looked for so many times after each.
+const SUBMISSIONS: usize = 5;
+const POLLS: usize = 150;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A command that changes nothing in any version, and that nothing else submits.
+static MARKER: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&Command::Marks(Vec::new())));
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Question {
+    /// The state at this marked entry.
+    State { index: u64 },
+    /// The messages of these log entries, both included, after a quorum read.
+    History { from: u64, to: u64 },
+    /// Tells a server the result: the parts in which it differs.
+    Verdict { differs: Vec<String> },
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+pub(crate) struct Digests {
+    /// Hashes in hexadecimal, by the name of the part. Empty if rows are missing or unreadable.
+    pub parts: BTreeMap<String, String>,
+    /// Stored rows that were read.
+    pub rows: u64,
+}
+
+/// A hash of rows in any order, since each kind of store has its own.
+#[derive(Default)]
+struct RowSum(u128);
+
+impl RowSum {
+    fn add(&mut self, row: &Row) {
+        let hash = stored::next_hash(&[0; 32], std::slice::from_ref(row));
+        let half = hash.first_chunk().copied().unwrap_or_default();
+        self.0 = self.0.wrapping_add(u128::from_be_bytes(half));
+    }
+
+    fn hex(&self) -> String {
+        format!("{:032x}", self.0)
+    }
+}
+
+pub(crate) fn is_marked(items: &[Bytes]) -> bool {
+    items.contains(&MARKER)
+}
+
+/// Puts a marked entry into the log, and returns its index once it is applied here.
+pub(crate) async fn mark_log(ctx: &ServerContext) -> Option<u64> {
+    let state = &ctx.setup.state;
+    let before = state.read(|r| r.applied);
+    for _ in 0..SUBMISSIONS {
+        let mut is_queued = false;
+        for _ in 0..POLLS {
+            is_queued = is_queued || ctx.node.submit(MARKER.clone(), 1).is_ok();
+            sleep(POLL_INTERVAL).await;
+            let last = lock(&state.integrity().0).digests.keys().next_back().copied();
+            if last > Some(before) {
+                return last;
+            }
+        }
+    }
+    None
+}
+
+/// Hashes the state in memory and in the store. Apply must stand still, with this rolling hash.
+pub(crate) async fn capture(reader: &StateReader, store: &dyn Store, hash: [u8; 32]) {
+    let index = reader.read(|r| r.applied);
+    let digests = of_state(reader.clone(), store, hash).await.map_err(|why| why.to_string());
+    let kept = &mut lock(&reader.integrity().0).digests;
+    kept.insert(index, digests);
+    if kept.len() > KEPT {
+        kept.pop_first();
+    }
+}
+
+async fn of_state(reader: StateReader, store: &dyn Store, hash: [u8; 32]) -> io::Result<Digests> {
+    let writes = store.load().await.map_err(io::Error::other)?;
+    let digests = spawn_blocking(move || {
+        let (mut loaded, rows) = (State::default(), writes.len() as u64);
+        writes.into_iter().for_each(|write| loaded.load(write));
+        let mut parts = of_tables(&loaded, "in the store");
+        parts.extend(reader.read(|r| of_tables(&r.state, "in memory")));
+        parts.insert(WRITES.to_owned(), blake3::Hash::from_bytes(hash).to_string());
+        Digests { parts, rows }
+    });
+    Ok(digests.await?)
+}
+
+fn of_tables(state: &State, place: &str) -> BTreeMap<String, String> {
+    let mut sums: BTreeMap<_, RowSum> = BTreeMap::new();
+    for row in state.rows().flat_map(|write| stored::rows(0, &write)) {
+        sums.entry(row.table).or_default().add(&row);
+    }
+    sums.iter()
+        .map(|(table, sum)| (format!("{table:?} {place}").to_lowercase(), sum.hex()))
+        .collect()
+}
+
+async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, StoreError> {
+    let _pin = ctx.store.upkeep().pin().await;
+    let removals = ctx.setup.state.read(|r| Removals::of(&r.state));
+    let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));
+    let (mut sum, mut rows) = (RowSum::default(), 0);
+    while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
+        after = Some(last);
+        for row in page {
+            if let Some(row) = removals.comparable(row)? {
+                sum.add(&row);
+                rows += 1;
+            }
+        }
+    }
+    Ok(Digests { parts: BTreeMap::from([(HISTORY.to_owned(), sum.hex())]), rows })
+}
+
+pub(crate) async fn answer(ctx: &ServerContext, question: Question) -> io::Result<Digests> {
+    match question {
+        Question::State { index } => {
+            if !ctx.node.wait_applied(index, CATCH_UP).await {
+                return Err(io::Error::other("it has not applied the log that far"));
+            }
+            let kept = lock(&ctx.setup.state.integrity().0).digests.get(&index).cloned();
+            let missed =
+                || Err("it was restarted or got a snapshot just now: try again".to_owned());
+            kept.unwrap_or_else(missed).map_err(io::Error::other)
+        }
+        Question::History { from, to } => {
+            ctx.node
+                .read_barrier()
+                .await
+                .map_err(|_| io::Error::other("it reaches no majority"))?;
+            match of_history(ctx, from, to).await {
+                Err(StoreError::Corrupt(why)) => {
+                    tracing::error!(why, "the history is damaged");
+                    Ok(Digests::default())
+                }
+                digests => digests.map_err(io::Error::other),
+            }
+        }
+        Question::Verdict { differs } => {
+            set_diverged(ctx, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
+            Ok(Digests::default())
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! `rustchat verify`, and how a server with other data or with a poison entry shows.
+
+use super::get;
+use crate::harness::{Cluster, Stores, texts, wait_until};
+use bytes::Bytes;
+use rustchat::chat::message::Body;
+use rustchat::chat::write::Write;
+use rustchat::store::record::{LogEntry, LogId, Table};
+use rustchat::store::{Store, embedded};
+use rustchat::wire::raft::{Batch, Payload};
+use rustchat::wire::stored;
+use serde_json::Value;
+use std::time::Duration;
+
+const SOON: Duration = Duration::from_secs(60);
+
+fn verify(cluster: &Cluster) -> Value {
+    wait_until(SOON, "a majority answers", || {
+        let output = cluster.rustchat(&["verify", "--json"]);
+        let found: Value = serde_json::from_str(&texts(&output).0).ok()?;
+        assert_eq!(output.status.code(), Some(i32::from(found["verdict"] != "equal")));
+        Some(found)
+    })
+}
+
+fn verify_all(cluster: &Cluster) -> Value {
+    wait_until(SOON, "all servers are compared", || {
+        let found = verify(cluster);
+        found["nodes"].as_array()?.iter().all(|node| node["error"].is_null()).then_some(found)
+    })
+}
+
+fn has_metric(cluster: &Cluster, node_id: u32, line: &str) -> bool {
+    get(cluster.admin(node_id), "/metrics").is_ok_and(|(_, text)| text.lines().any(|l| l == line))
+}
+
+/// Stops a server, changes its data, and starts it again.
+fn tamper(cluster: &mut Cluster, node_id: u32, change: impl AsyncFnOnce(&dyn Store)) {
+    cluster.signal(node_id, "TERM");
+    cluster.node(node_id).ended(SOON);
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let store = embedded::open(&cluster.node(node_id).data, node_id, None).unwrap();
+        change(&store).await;
+        store.close().await.unwrap();
+    });
+    cluster.up(node_id);
+}
+
+fn equal_under_load(stores: Stores) {
+    let mut cluster = stores.start(3);
+    cluster.healthy();
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    bob.register();
+    let old = alice.send("bob", &["old"; 4]);
+    std::thread::scope(|scope| {
+        let load = scope.spawn(|| {
+            for message in &old {
+                alice.send("bob", &["new"; 100]);
+                assert!(
+                    alice.run(&["--send", "bob", "--delete", &message.id], &[]).status.success()
+                );
+            }
+        });
+        while !load.is_finished() {
+            let found = verify_all(&cluster);
+            assert_eq!(found["verdict"], "equal", "{found:#}");
+        }
+    });
+    let found = verify_all(&cluster);
+    assert!(found["verdict"] == "equal" && found["skipped"][0].is_null(), "{found:#}");
+    cluster.kill(3);
+    cluster.leader();
+    let found = verify(&cluster);
+    assert!(
+        found["verdict"] == "incomplete" && found["nodes"][2]["error"].is_string(),
+        "{found:#}"
+    );
+}
+
+#[test]
+fn servers_are_equal_while_messages_are_sent_and_deleted() {
+    equal_under_load(Stores::Embedded);
+}
+
+#[cfg(feature = "mongodb")]
+#[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn servers_with_different_stores_are_equal() {
+    equal_under_load(Stores::Mixed);
+}
+
+#[test]
+fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
+    let mut cluster = Cluster::start(3);
+    cluster.healthy();
+    cluster.person("bob").register();
+    cluster.person("alice").send("bob", &["pay 10"]);
+    cluster.same_state();
+    tamper(&mut cluster, 3, async |store| {
+        let checkpoint = store.checkpoint();
+        let upto = checkpoint.applied.unwrap().index;
+        let (mut rows, _) = store.export(None, upto, 1 << 20).await.unwrap().unwrap();
+        for row in rows.iter_mut().filter(|row| row.table == Table::History) {
+            let (mut runs, index) = stored::decode_runs(row.value.clone()).unwrap();
+            runs[0].bodies[0] = Body::text("pay 99".to_owned());
+            row.value = stored::encode_runs(&runs, index);
+        }
+        let mut state = Vec::new();
+        for mut write in store.load().await.unwrap() {
+            if let Write::User(user) = &mut write {
+                user.account.operator = true;
+            }
+            state.extend(stored::rows(upto, &write));
+        }
+        store.begin_import(true).await.unwrap();
+        store.import(rows).await.unwrap();
+        store.install(checkpoint, state).await.unwrap();
+    });
+    let found = verify_all(&cluster);
+    let differs = |place: usize| found["nodes"][place]["differs"].to_string();
+    assert_eq!([differs(0), differs(1)], ["[]", "[]"], "{found:#}");
+    for part in ["users in memory", "users in the store", "messages of log entries"] {
+        assert!(differs(2).contains(part), "{part}: {found:#}");
+    }
+    assert!(cluster.status_json()["nodes"][2]["reasons"].to_string().contains("diverged"));
+    assert!(has_metric(&cluster, 3, "rustchat_state_diverged 1"));
+    assert!(has_metric(&cluster, 1, "rustchat_state_diverged 0"));
+
+    cluster.kill(3);
+    let data = cluster.node(3).data.clone();
+    std::fs::rename(&data, data.with_extension("diverged")).unwrap();
+    cluster.node(3).start(&["--rejoin"]);
+    wait_until(SOON, "all is well", || cluster.well());
+    assert_eq!(verify_all(&cluster)["verdict"], "equal");
+}
+
+#[test]
+fn a_server_that_applied_other_writes_notices_it_by_itself() {
+    let mut cluster = Cluster::start(3);
+    cluster.healthy();
+    cluster.same_state();
+    tamper(&mut cluster, 2, async |store| {
+        let mut checkpoint = store.checkpoint();
+        checkpoint.hash[0] ^= 1;
+        let state = store.load().await.unwrap();
+        let rows = state.iter().flat_map(|write| stored::rows(0, write)).collect();
+        store.begin_import(true).await.unwrap();
+        store.install(checkpoint, rows).await.unwrap();
+    });
+    wait_until(SOON, "only the changed server reports it", || {
+        let says = [1, 2, 3].map(|id| has_metric(&cluster, id, "rustchat_state_diverged 1"));
+        (says == [false, true, false]).then_some(())
+    });
+}
+
+#[test]
+fn a_server_stays_up_to_name_a_poison_entry() {
+    let mut cluster = Cluster::start(1);
+    cluster.healthy();
+    assert!(has_metric(&cluster, 1, "rustchat_raft_poison_entry 0"));
+    let mut index = 0;
+    tamper(&mut cluster, 1, async |store| {
+        let last = store.bounds().last.unwrap();
+        index = last.index + 1;
+        let batch = Batch { at_ms: 1, items: vec![Bytes::from_static(&[0x0a, 0xff])] };
+        let payload = Payload::Batch(batch.encode()).encode();
+        let entry = LogEntry { id: LogId { index, ..last }, payload };
+        store.append(vec![entry], Box::new(Result::unwrap)).await.unwrap();
+    });
+    // The second time, the entry is known to be committed at the start.
+    for _ in 0..2 {
+        cluster.start_all();
+        let node = wait_until(SOON, "the server is down, and answers", || {
+            Some(cluster.status_json()["nodes"][0].clone()).filter(|node| node["role"] == "down")
+        });
+        assert!(node["reasons"].to_string().contains("poison_entry"), "{node}");
+        assert!(node.to_string().contains(&format!("entry {index} of the log")), "{node}");
+        assert!(has_metric(&cluster, 1, "rustchat_raft_poison_entry 1"));
+        assert_eq!(get(cluster.admin(1), "/readyz").unwrap().0, 503);
+        cluster.signal(1, "TERM");
+        assert_eq!(cluster.node(1).ended(SOON).code(), Some(65));
+    }
+    let words = ["backup", "create", "--out", "before.backup", "--stale-ok"];
+    assert_eq!(cluster.node(1).tool(&words[..4]).status.code(), Some(65));
+    let saved = cluster.node(1).tool(&words);
+    assert!(saved.status.success(), "what came before the entry can be saved: {saved:?}");
+}
