@@ -1,0 +1,164 @@
+//! `rustchat hook` and `rustchat bot`. Secrets are made here and shown once; the servers store only
+//! hashes.
+
+use super::args::AdminArgs;
+use super::{Answer, fetch, print_line, read, report, warn};
+use crate::chat::ids::DeviceId;
+use crate::chat::name::{RoomName, UserName};
+use crate::chat::text::printable_json;
+use crate::cli::outcome::{End, Outcome};
+use crate::hooks::secret::Credential;
+use clap::Subcommand;
+use rand::distr::{Alphanumeric, SampleString};
+use serde_json::{Value, json};
+
+const PATH: &str = "/v1/hooks";
+/// Letters and digits of a bot's token: more than 200 bits.
+const TOKEN_LENGTH: usize = 40;
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum HookCommand {
+    /// Create a webhook that posts into a room, and print its URL
+    Add {
+        /// Name of the room
+        #[arg(value_parser = RoomName::fold)]
+        room: RoomName,
+        /// The bot in whose name it posts; created if there is none
+        #[arg(long, value_parser = UserName::fold)]
+        name: UserName,
+        /// Where senders reach the servers, such as https://chat.example.org:7443 [default: the
+        /// address of the server that takes this command]
+        #[arg(long, value_name = "URL", value_parser = base)]
+        base: Option<String>,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+    /// List the webhooks
+    List {
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+    /// Make a webhook's URL invalid; its messages stay
+    Revoke {
+        /// Its name, or its ID as `list` shows it
+        hook: String,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum BotCommand {
+    /// Create a bot, and print the token that it uses in place of a password
+    Add {
+        /// User name of the bot
+        #[arg(value_parser = UserName::fold)]
+        name: UserName,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+    /// Print a new token for a bot; the old one becomes invalid, and the bot is logged out
+    Token {
+        /// User name of the bot
+        #[arg(value_parser = UserName::fold)]
+        name: UserName,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+}
+
+fn base(url: &str) -> Result<String, &'static str> {
+    let is_valid = url.parse::<hyper::Uri>().is_ok_and(|url| {
+        matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none()
+    });
+    let base = is_valid.then(|| url.trim_end_matches('/').to_owned());
+    base.ok_or("write it as https://HOST:PORT")
+}
+
+/// `rustchat hook`. Exits with 64 if there is no such room or hook.
+pub(crate) async fn hook(command: &HookCommand) -> Outcome {
+    match command {
+        HookCommand::Add { room, name, base, admin } => {
+            let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
+            let wanted = json!({
+                "base": base,
+                "id": hook.device.to_string(),
+                "name": name.as_str(),
+                "order": "add",
+                "room": room.as_str(),
+                "token_hash": blake3::Hash::from_bytes(hook.token_hash).to_string(),
+            });
+            show_secret(admin, &wanted, |done| format!("{}{path}", text(done, "base"))).await
+        }
+        HookCommand::List { json, admin } => match done(admin, None).await {
+            Ok(list) if *json => {
+                let document = format!("{:#}", json!({ "hooks": list["hooks"], "schema": 1 }));
+                report(Answer::Done(printable_json(&document).into_owned()))
+            }
+            Ok(list) => report(Answer::Done(table(&list["hooks"]))),
+            Err(answer) => report(answer),
+        },
+        HookCommand::Revoke { hook, admin } => {
+            // A whole URL must not reach the servers' logs.
+            let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
+            let wanted = json!({ "hook": id.unwrap_or(hook), "order": "revoke" });
+            report(done(admin, Some(&wanted)).await.map_or_else(|other| other, |done| read(&done)))
+        }
+    }
+}
+
+pub(crate) async fn bot(command: &BotCommand) -> Outcome {
+    let (order, name, admin) = match command {
+        BotCommand::Add { name, admin } => ("add_bot", name, admin),
+        BotCommand::Token { name, admin } => ("bot_token", name, admin),
+    };
+    let token = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
+    let wanted = json!({ "name": name.as_str(), "order": order, "token": token });
+    show_secret(admin, &wanted, |_| token).await
+}
+
+/// Sends a command. Only the secret goes to standard output, so that scripts can take it.
+async fn show_secret(
+    admin: &AdminArgs,
+    wanted: &Value,
+    secret: impl FnOnce(&Value) -> String,
+) -> Outcome {
+    match done(admin, Some(wanted)).await {
+        Ok(done) => {
+            print_line(&secret(&done))?;
+            warn(text(&done, "text"));
+            done["advice"].as_str().into_iter().flat_map(str::lines).for_each(warn);
+            Ok(End::Done)
+        }
+        Err(answer) => report(answer),
+    }
+}
+
+/// The document of a request that succeeded, or the answer that there is instead.
+async fn done(admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, Answer> {
+    let document = fetch(PATH, admin, wanted).await?;
+    if document["result"] == "done" { Ok(document) } else { Err(read(&document)) }
+}
+
+fn text<'a>(row: &'a Value, key: &str) -> &'a str {
+    row[key].as_str().unwrap_or_default()
+}
+
+fn table(hooks: &Value) -> String {
+    let Some(hooks) = hooks.as_array().filter(|hooks| !hooks.is_empty()) else {
+        return "there are no hooks; `rustchat hook add ROOM --name NAME` creates one".to_owned();
+    };
+    let line = |[id, name, room, last, state]: [&str; 5]| {
+        format!("{id:<10.8}{name:<19} {room:<19} {last:<18.16}{state}")
+    };
+    let rows = hooks.iter().map(|hook| {
+        let last = hook["last_at"].as_str().unwrap_or("-").replace('T', " ");
+        let state = hook["refused"].as_str().unwrap_or("ok");
+        line([text(hook, "id"), text(hook, "name"), text(hook, "room"), &last, state])
+    });
+    let head = line(["ID", "NAME", "ROOM", "LAST POST (UTC)", "STATE"]);
+    std::iter::once(head).chain(rows).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,40 @@
+//! Tells a text that is said again from a copy. Of "down", "up", "down", the third must show
+//! although it repeats the first. So each server counts how often a text has come back to it after
+//! another one. Servers that get the same requests count alike, and the count is a part of the key.
+
+use crate::chat::ids::DeviceId;
+use std::collections::VecDeque;
+use std::time::Instant;
+
+/// Most posts remembered, of all hooks together: they are searched for each request.
+const POSTS: usize = 4096;
+
+/// A post that this server has answered with success.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Answered {
+    pub hook: DeviceId,
+    pub words: u64,
+    pub round: u64,
+    /// The end of its window.
+    pub until: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Rounds(VecDeque<Answered>);
+
+impl Rounds {
+    /// The round of a request with these words.
+    #[must_use]
+    pub(crate) fn of(&self, hook: DeviceId, words: u64, now: Instant) -> u64 {
+        let mut own = self.0.iter().rev().filter(|post| post.hook == hook).enumerate();
+        let last = own.find(|(_, post)| post.words == words && now < post.until);
+        last.map_or(0, |(others, post)| post.round + u64::from(others > 0))
+    }
+
+    pub(crate) fn add(&mut self, post: Answered) {
+        if self.0.len() == POSTS {
+            self.0.pop_front();
+        }
+        self.0.push_back(post);
+    }
+}

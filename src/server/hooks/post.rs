@@ -1,0 +1,104 @@
+//! Submits a webhook's post to the log, and waits until this server has applied it.
+
+use super::Hooks;
+use super::rejection::Rejection;
+use crate::chat::command::{AccountCommand, Command, HookPost};
+use crate::chat::message::Body;
+use crate::hooks::rounds::Answered;
+use crate::hooks::secret::Credential;
+use crate::hooks::{Key, Post, hash};
+use crate::server::context::{ServerContext, lock};
+use crate::store::disk::DiskRoom;
+use crate::wire::log;
+use std::time::{Duration, Instant};
+use tokio::time::{sleep_until, timeout};
+
+/// How long an event counts as known: Alertmanager retries for its `group_interval`, by default
+/// this long.
+const EVENT_WINDOW: Duration = Duration::from_secs(300);
+/// How long the same words count as a copy. A job that runs every minute shows every time.
+const WORDS_WINDOW: Duration = Duration::from_secs(50);
+/// Outlasts an election, and is shorter than the timeouts of senders.
+const COMMIT_TIME: Duration = Duration::from_secs(5);
+/// Time for a quorum read. Less than a connection has to show a valid URL.
+const READ_TIME: Duration = Duration::from_secs(3);
+/// A post that is not applied after this time is submitted again.
+const RESUBMIT: Duration = Duration::from_millis(500);
+/// A post that was not even queued is submitted again after this time.
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Checks whether a hook may post. A refusal is final for the sender and this replica may be
+/// behind, so it is checked again after a quorum read.
+pub(super) async fn authorize(ctx: &ServerContext, hook: Credential) -> Result<(), Rejection> {
+    let check = || ctx.setup.state.read(|r| r.state.hook_room(hook.device, hook.token_hash));
+    if check().is_err() {
+        let read = timeout(READ_TIME, ctx.node.read_barrier()).await;
+        read.ok().and_then(Result::ok).ok_or(Rejection::NoMajority)?;
+        check()?;
+    }
+    Ok(())
+}
+
+/// Succeeds once a majority has the post, or an earlier copy of it.
+pub(super) async fn publish(
+    hooks: &Hooks,
+    Credential { device, token_hash }: Credential,
+    post: Post,
+    window: Option<Duration>,
+) -> Result<(), Rejection> {
+    let (key, round, window) = match post.key {
+        Key::Event(key) => (key, 0, window.unwrap_or(EVENT_WINDOW)),
+        Key::Words(words) => {
+            let round = lock(&hooks.rounds).of(device, words, Instant::now());
+            (hash([words, round].map(u64::to_le_bytes)), round, window.unwrap_or(WORDS_WINDOW))
+        }
+    };
+    let id = rand::random();
+    let key = if window.is_zero() { id } else { key };
+    let bodies = post.texts.into_iter().map(Body::text).collect();
+    let window_ms = window.as_secs() * 1000;
+    let command = HookPost { device, token_hash, id, subject: key, key, window_ms, bodies };
+    timeout(COMMIT_TIME, commit(hooks, &command)).await.map_err(|_| Rejection::NoMajority)??;
+    if let Key::Words(words) = post.key {
+        let until = Instant::now() + window;
+        lock(&hooks.rounds).add(Answered { hook: device, words, round, until });
+    }
+    Ok(())
+}
+
+async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
+    let (ctx, _turn) = (&hooks.ctx, hooks.posts.acquire().await);
+    if is_copy(ctx, post) {
+        return Ok(());
+    }
+    if ctx.node.room() != DiskRoom::Enough {
+        return Err(Rejection::DiskFull);
+    }
+    let item = log::encode_command(&Command::Account(AccountCommand::HookPost(post.clone())));
+    let mut submit_at = Instant::now();
+    loop {
+        let (outcome, applied) = ctx.setup.state.read(|r| (r.state.hook_outcome(post), r.applied));
+        if let Some(outcome) = outcome {
+            return Ok(outcome?);
+        }
+        let now = Instant::now();
+        if now >= submit_at {
+            let queued = ctx.node.submit(item.clone(), post.bodies.len());
+            submit_at = now + if queued.is_ok() { RESUBMIT } else { RETRY_INTERVAL };
+        }
+        if !ctx.node.wait_applied(applied + 1, submit_at - now).await {
+            // A node that has stopped does not wait.
+            sleep_until(submit_at.into()).await;
+        }
+    }
+}
+
+/// Whether apply would drop the post. Submitting it would push another one out of the hook's memory.
+fn is_copy(ctx: &ServerContext, post: &HookPost) -> bool {
+    let now_ms = ctx.node.now_ms();
+    ctx.setup.state.read(|r| {
+        let token = r.state.device(post.device).and_then(|known| known.row.token.as_ref());
+        let mut posts = token.iter().flat_map(|token| &token.posts);
+        posts.any(|recent| recent.key == post.key && now_ms < recent.until_ms)
+    })
+}

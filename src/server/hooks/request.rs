@@ -1,0 +1,101 @@
+//! Checks and reads one webhook request.
+
+use super::Hooks;
+use super::post::{authorize, publish};
+use super::rejection::Rejection;
+use crate::hooks::secret::Credential;
+use crate::hooks::{Key, Post, hash};
+use axum::http::request::Parts;
+use axum::http::{Method, Request, header};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, SemaphorePermit};
+
+/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only counted.
+const BODY_BYTES: usize = 4 * 1024 * 1024;
+const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
+
+/// Posts what the request says. Notifies `admitted` once its URL is found valid.
+pub(super) async fn handle(
+    hooks: &Hooks,
+    request: Request<Incoming>,
+    admitted: &Notify,
+) -> Result<(), Rejection> {
+    let (head, mut body) = request.into_parts();
+    let admission = admit(hooks, &head).await;
+    let result = match &admission {
+        Ok((credential, _)) => {
+            admitted.notify_one();
+            execute(hooks, *credential, &head, &mut body).await
+        }
+        Err(rejection) => Err(*rejection),
+    };
+    // Closing with unread input would reset the connection and lose the answer.
+    while let Some(Ok(_)) = body.frame().await {}
+    result
+}
+
+async fn admit<'a>(
+    hooks: &'a Hooks,
+    head: &Parts,
+) -> Result<(Credential, SemaphorePermit<'a>), Rejection> {
+    let credential = Credential::of_path(head.uri.path()).ok_or(Rejection::Unknown)?;
+    if !matches!(head.method, Method::POST | Method::PUT) {
+        return Err(Rejection::Method);
+    }
+    authorize(&hooks.ctx, credential).await?;
+    Ok((credential, hooks.requests.try_acquire().map_err(|_| Rejection::Busy)?))
+}
+
+async fn execute(
+    hooks: &Hooks,
+    credential: Credential,
+    head: &Parts,
+    body: &mut Incoming,
+) -> Result<(), Rejection> {
+    let encoding = head.headers.get(header::CONTENT_ENCODING);
+    if encoding.is_some_and(|name| ["gzip", "deflate", "br", "zstd"].iter().any(|it| name == it)) {
+        return Err(Rejection::Encoding);
+    }
+    let window = window(head.uri.query().unwrap_or_default())?;
+    let (mut post, _memory) = read(hooks, body).await?;
+    if let Some(key) = head.headers.get("idempotency-key").filter(|key| !key.is_empty()) {
+        post.key = Key::Event(hash([key]));
+    }
+    publish(hooks, credential, post, window).await
+}
+
+/// The parameter `window` of a query.
+fn window(query: &str) -> Result<Option<Duration>, Rejection> {
+    let given = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "window");
+    let Some((_, seconds)) = given else { return Ok(None) };
+    let window = seconds.parse().ok().map(Duration::from_secs);
+    window.filter(|window| *window <= LONGEST_WINDOW).map(Some).ok_or(Rejection::Window)
+}
+
+/// Reads and parses the body. The permit stands for its memory.
+async fn read<'a>(
+    hooks: &'a Hooks,
+    body: &mut Incoming,
+) -> Result<(Post, SemaphorePermit<'a>), Rejection> {
+    let reserve = |bytes: usize| {
+        let bytes = u32::try_from(bytes).map_err(|_| Rejection::Busy)?;
+        hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
+    };
+    let (mut kept, mut dropped, mut memory) = (Vec::new(), 0_usize, reserve(0)?);
+    while let Some(frame) = body.frame().await {
+        let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
+        let (fits, over) = data.split_at(data.len().min(BODY_BYTES - kept.len()));
+        memory.merge(reserve(fits.len())?);
+        kept.extend_from_slice(fits);
+        dropped = dropped.saturating_add(over.len());
+    }
+    let turn = Arc::clone(&hooks.parser).acquire_owned().await;
+    let parsed = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        crate::hooks::read(&kept, dropped)
+    });
+    Ok((parsed.await.map_err(|_| Rejection::Busy)?.ok_or(Rejection::Empty)?, memory))
+}

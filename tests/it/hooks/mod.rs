@@ -1,0 +1,94 @@
+//! Webhooks and bots. This file has a cluster with a hook and a reader of its room.
+
+mod bots;
+mod posts;
+mod senders;
+
+use crate::harness::{Cluster, Talk, wait_until};
+use crate::rooms::create;
+use std::io::{self, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+const SOON: Duration = Duration::from_secs(15);
+const PORT: u16 = 7443;
+const ALERT: &str = include_str!("payloads/alertmanager.json");
+const ALERT_TEXT: &str = include_str!("payloads/alertmanager.txt").trim_ascii_end();
+
+/// Creates `#ops` once the cluster has the newest format.
+pub fn create_ops(cluster: &Cluster) {
+    wait_until(SOON, "all servers use the newest format", || {
+        let mut formats = cluster.status().into_iter().map(|node| node.json["format"].clone());
+        formats.all(|it| it.is_object() && it["current"] == it["known"]).then_some(())
+    });
+    create(cluster, &["ops"]);
+}
+
+struct Hooked {
+    /// Prints `#ops`.
+    reader: Talk,
+    cluster: Cluster,
+    /// What `hook add` printed, and its path.
+    url: String,
+    path: String,
+}
+
+impl Hooked {
+    fn start(mut cluster: Cluster) -> Self {
+        cluster.node_ids().into_iter().for_each(|id| start_server(&mut cluster, id));
+        create_ops(&cluster);
+        let alice = cluster.person("alice");
+        alice.send("#ops", &[]);
+        let url = cluster.done(&["hook", "add", "#ops", "--name", "alerts"]).trim().to_owned();
+        let path = url[url.find("/hooks/").unwrap()..].to_owned();
+        Self { reader: alice.tail(), cluster, url, path }
+    }
+
+    fn address(&self, node_id: u32) -> SocketAddr {
+        (self.cluster.host(node_id), PORT).into()
+    }
+
+    fn post(&self, node_id: u32, body: &str) -> (u16, String) {
+        request(self.address(node_id), &format!("POST {}", self.path), "", body).unwrap()
+    }
+
+    fn deliver(&self, node_id: u32, body: &str) {
+        deliver(self.address(node_id), &self.path, "", body);
+    }
+
+    /// All messages of the room. A last one shows that no other is on its way.
+    fn texts(&self, node_id: u32) -> Vec<String> {
+        self.deliver(node_id, "the end");
+        wait_until(SOON, "the last post arrives", || {
+            let mut said = self.reader.said();
+            assert!(said.iter().all(|said| said.from == "alerts"), "{said:?}");
+            said.pop().filter(|last| last.text == "the end")?;
+            Some(said.into_iter().map(|said| said.text).collect())
+        })
+    }
+}
+
+fn start_server(cluster: &mut Cluster, node_id: u32) {
+    let address = format!("{}:{PORT}", cluster.host(node_id));
+    cluster.node(node_id).start(&["--hooks", &address]);
+}
+
+/// Returns the status and the body of the answer.
+fn request(to: SocketAddr, line: &str, headers: &str, body: &str) -> io::Result<(u16, String)> {
+    let mut stream = TcpStream::connect(to)?;
+    stream.set_read_timeout(Some(4 * SOON))?;
+    let headers = format!("Host: {to}\r\n{headers}Content-Length: {}", body.len());
+    stream.write_all(format!("{line} HTTP/1.1\r\n{headers}\r\n\r\n{body}").as_bytes())?;
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer)?;
+    let (head, body) = answer.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;
+    Ok((head[9..12].parse().unwrap(), body.to_owned()))
+}
+
+/// Repeats a request as Alertmanager does: after a 503 or a lost connection.
+fn deliver(to: SocketAddr, path: &str, headers: &str, body: &str) {
+    let answer = wait_until(SOON, "the post is taken", || {
+        request(to, &format!("POST {path}"), headers, body).ok().filter(|answer| answer.0 != 503)
+    });
+    assert_eq!(answer, (200, "ok".to_owned()));
+}

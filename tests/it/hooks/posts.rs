@@ -1,0 +1,106 @@
+//! Requests to a webhook: copies, failing servers, long and wrong requests, and `rustchat hook`.
+
+use super::{ALERT, ALERT_TEXT, Hooked, SOON, deliver, request, start_server};
+use crate::harness::Cluster;
+use serde_json::Value;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+#[test]
+fn alerts_for_all_servers_stand_once_and_outlive_the_leader() {
+    let mut hooked = Hooked::start(Cluster::of(3));
+    let leader = hooked.cluster.leader().seat;
+    let (next, last) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    for text in [ALERT, "down", "up", "down"] {
+        std::thread::scope(|scope| {
+            for id in 1..=3 {
+                let hooked = &hooked;
+                scope.spawn(move || hooked.deliver(id, text));
+            }
+        });
+    }
+    let numbered = |text: &str, n: u32| text.replace("db2", &format!("web{n}"));
+    std::thread::scope(|scope| {
+        for id in [next, last] {
+            let (to, path) = (hooked.address(id), hooked.path.clone());
+            scope.spawn(move || (0..100).for_each(|n| deliver(to, &path, "", &numbered(ALERT, n))));
+        }
+        hooked.reader.wait_for(10, SOON);
+        hooked.cluster.kill(leader);
+    });
+
+    hooked.cluster.kill(next);
+    assert_eq!(hooked.post(last, &numbered(ALERT, 100)).0, 503);
+    start_server(&mut hooked.cluster, leader);
+    hooked.deliver(last, &numbered(ALERT, 100));
+    hooked.deliver(leader, ALERT);
+
+    let mut expected = [ALERT_TEXT, "down", "up", "down"].map(str::to_owned).to_vec();
+    expected.extend((0..=100).map(|n| numbered(ALERT_TEXT, n)));
+    assert_eq!(hooked.texts(last), expected);
+    hooked.cluster.same_state();
+}
+
+#[test]
+fn senders_say_what_a_copy_is_and_no_length_is_refused() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let (to, path) = (hooked.address(1), &hooked.path);
+    // Connections that never finish their request keep nobody out, and are closed.
+    let mut idle: Vec<_> = (0..100).map(|_| TcpStream::connect(to).unwrap()).collect();
+    idle[0].write_all(b"POST /hooks").unwrap();
+    for (key, text) in [("a", "keyed"), ("a", "a copy"), ("b", "keyed")] {
+        deliver(to, path, &format!("Idempotency-Key: {key}\r\n"), text);
+    }
+    (0..2).for_each(|_| deliver(to, &format!("{path}?window=0"), "", "always"));
+    let long = (0..4000).map(|n| format!("line {n}")).collect::<Vec<_>>().join("\n");
+    hooked.deliver(1, &long);
+    hooked.deliver(1, &"x".repeat(5_000_000));
+
+    let texts = hooked.texts(1);
+    assert_eq!(texts[..4], ["keyed", "keyed", "always", "always"]);
+    assert_eq!(texts[4..7].join("\n"), long);
+    let (note, kept) = texts[7..].split_last().unwrap();
+    assert!(note.contains(&format!(" {} more", 5_000_000 - kept.concat().len())), "{note}");
+    idle[0].set_read_timeout(Some(4 * SOON)).unwrap();
+    assert_eq!(idle[0].read(&mut [0]).unwrap(), 0);
+}
+
+#[test]
+fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let (cluster, to, path) = (&hooked.cluster, hooked.address(1), &hooked.path);
+    assert_eq!(hooked.url, format!("http://{to}{path}"));
+    for (line, headers, body, status) in [
+        (format!("POST {path}x"), "", "wrong token", 404),
+        ("GET /v1/status".to_owned(), "", "", 404),
+        (format!("GET {path}"), "", "", 405),
+        (format!("POST {path}"), "", "", 400),
+        (format!("POST {path}?window=soon"), "", "text", 400),
+        (format!("POST {path}"), "Content-Encoding: gzip\r\n", "text", 415),
+    ] {
+        assert_eq!(request(to, &line, headers, body).unwrap().0, status, "{line}");
+    }
+    cluster.done(&["rooms", "archive", "ops"]);
+    assert_eq!(hooked.post(1, "archived").0, 403);
+    assert!(cluster.done(&["hook", "list"]).contains("archived"));
+    cluster.done(&["rooms", "unarchive", "ops"]);
+    cluster.done(&["rooms", "set", "ops", "--name", "db", "--private", "on", "--moderated", "on"]);
+    // A token for the same bot leaves its hook alone.
+    cluster.done(&["bot", "add", "alerts"]);
+    assert_eq!(hooked.texts(1), [""; 0]);
+
+    assert!(cluster.fails(64, &["hook", "add", "ops", "--name", "ci"]).contains("no room #ops"));
+    cluster.fails(5, &["hook", "add", "db", "--name", "alice"]);
+    let url = cluster.done(&["hook", "add", "db", "--name", "alerts", "--base", "https://a.test/"]);
+    let second = url.trim().strip_prefix("https://a.test").unwrap();
+    assert!(cluster.fails(64, &["hook", "revoke", "alerts"]).contains("several"));
+    let list: Value = serde_json::from_str(&cluster.done(&["hook", "list", "--json"])).unwrap();
+    let first = &list["hooks"][0];
+    assert!(first["room"] == "#db" && first["last_at"].is_string(), "{list}");
+    cluster.done(&["hook", "revoke", &first["id"].as_str().unwrap()[..8]]);
+    assert_eq!(hooked.post(1, "revoked").0, 404);
+    deliver(to, second, "", "the other one stays");
+    cluster.done(&["hook", "revoke", "alerts"]);
+    assert!(cluster.done(&["hook", "list"]).contains("no hooks"));
+    assert!(!cluster.log(1).contains(path.rsplit('/').next().unwrap()));
+}
