@@ -336,7 +336,7 @@ impl Sending {
 }
 
 /// Finds the user or room with this name.
-async fn recipient(client: &Client, name: &str) -> Result<Target, Failure> {
+pub(super) async fn recipient(client: &Client, name: &str) -> Result<Target, Failure> {
     if name.starts_with('#') {
         return Ok(Target::Conversation(talk::join(client, name).await?));
     }

@@ -4,6 +4,7 @@
 use super::args::ChatArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, reader_left};
+use super::pipe;
 use super::signals::Signals;
 use super::talk::{self, Talk};
 use crate::chat::ids::ConversationId;
@@ -14,6 +15,7 @@ use crate::client::{Client, ClientError, ClientEvent, ConversationInfo};
 use crate::report::message_object::{MessageObject, note_of, text_of};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
+use std::pin::pin;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -33,26 +35,37 @@ const TEXT: usize = 256 * 1024;
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     let with = args.tail.as_ref().and_then(Option::as_deref);
     let with = with.map(|name| talk::full_name("--tail", name)).transpose()?;
+    if args.pipe && with.is_none() && !args.json {
+        return Err(Failure::usage(
+            "--pipe needs a recipient: name one with --tail, or use --json",
+        ));
+    }
     let mut signals = Signals::new()?;
     let mut talk = tokio::select! {
         talk = Talk::start(args) => talk?,
         () = signals.next() => return Ok(End::Done),
-        () = reader_left() => return Ok(End::Done),
+        () = reader_left(), if !args.pipe => return Ok(End::Done),
         time = talk::time_is_up(args.within) => {
             let text = format!("not logged in within {time:?}; try again later");
             return Err(Failure::text(Kind::Again, text));
         }
     };
     let client = talk.client.clone();
-    let entering = enter(client.clone(), with.clone());
-    let choice = Choice { name: with, ..Choice::default() };
     let mut printing = Printing::default();
+    let work = async {
+        if args.pipe {
+            return Box::pin(print_and_send(&mut talk, with, args, &mut printing)).await;
+        }
+        tokio::select! {
+            failure = enter(client.clone(), with.clone()) => Err(failure),
+            result = print_all(&mut talk, with, args, &mut printing) => result,
+            // Stop at once when the reader is gone, not only at the next message.
+            () = reader_left() => Ok(End::Done),
+        }
+    };
     let result = tokio::select! {
-        failure = entering => Err(failure),
-        result = print_all(&mut talk, choice, args, &mut printing) => result,
+        result = work => result,
         () = signals.next() => Ok(End::Done),
-        // Stop at once when the reader is gone, not only at the next message.
-        () = reader_left() => Ok(End::Done),
     };
     // Mark the last printed messages as read, too.
     let noted = timeout(LAST, printing.end(&client)).await;
@@ -61,6 +74,41 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
     match noted {
         Ok(Err(failure)) => result.and(Err(failure)),
         _ => result,
+    }
+}
+
+/// `--pipe`: ends once all input is sent and, with `--count`, that many messages are printed.
+async fn print_and_send(
+    talk: &mut Talk,
+    with: Option<String>,
+    args: &ChatArgs,
+    printing: &mut Printing,
+) -> Outcome {
+    let mut sending = pin!(pipe::send_input(talk.client.clone(), with.clone(), args.json));
+    {
+        let mut printed = pin!(print_all(talk, with, args, printing));
+        tokio::select! {
+            result = &mut printed => result?,
+            sent = &mut sending => {
+                if sent.is_err() || args.count.is_none() {
+                    return sent;
+                }
+                return tokio::select! {
+                    result = printed => result,
+                    // Not earlier, because watching the output keeps it open.
+                    () = reader_left() => sent,
+                };
+            }
+        };
+    }
+    // Closes the output, since a script may go on until its own input ends.
+    printing.end(&talk.client).await?;
+    rustix::stdio::dup2_stdout(std::fs::File::create("/dev/null")?).map_err(io::Error::from)?;
+    loop {
+        tokio::select! {
+            sent = &mut sending => return sent,
+            event = talk.next() => event?,
+        };
     }
 }
 
@@ -113,10 +161,11 @@ impl Choice {
 
 async fn print_all(
     talk: &mut Talk,
-    mut choice: Choice,
+    name: Option<String>,
     args: &ChatArgs,
     printing: &mut Printing,
 ) -> Outcome {
+    let mut choice = Choice { name, ..Choice::default() };
     let mut before = Before::default();
     let mut wanted = args.count.unwrap_or(u64::MAX);
     while wanted > 0 {
@@ -133,7 +182,9 @@ async fn print_all(
                 ClientEvent::Conversation(info) => choice.learn(talk, &info),
                 ClientEvent::Messages(run) if choice.takes(run.conversation) => {
                     let (conversation, mut last) = (run.conversation, run.last_seq());
-                    if let Some(mut run) = before.new_in(run) {
+                    // A bot that read its own messages could answer them for ever.
+                    let is_hidden = args.pipe && run.sender == talk.me;
+                    if let Some(mut run) = before.new_in(run).filter(|_| !is_hidden) {
                         wanted -= limit(&mut run, wanted);
                         last = run.last_seq();
                         print(&mut text, talk, &run, args.json)?;

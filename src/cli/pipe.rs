@@ -1,0 +1,174 @@
+//! The input of `rustchat chat --tail --pipe`: sends each line while messages are printed. A line
+//! that cannot be sent is reported and skipped, so that one mistake does not end a bot.
+
+use super::chat::print_line as warn;
+use super::lines::{Lines, Piece};
+use super::outcome::{End, Failure, Kind, Outcome};
+use super::{send, talk};
+use crate::chat::ids::MessageId;
+use crate::chat::message::Body;
+use crate::client::{Client, ClientError, LocalId, Recipient, WaitingState};
+use crate::hooks::split;
+use crate::limits;
+use crate::ui::chat::emoji;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+
+/// Longest JSON object, which is held until its line ends.
+const OBJECT_BYTES: usize = 1024 * 1024;
+/// The input pauses while this many messages have no outcome: each change lists them all.
+const UNDER_WAY: usize = 1024;
+
+/// A line of JSON. Its keys are those that `--json` prints.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Request {
+    text: String,
+    to: Option<String>,
+    reply_to: Option<String>,
+    edits: Option<String>,
+    deletes: Option<String>,
+    reacts: Option<String>,
+}
+
+impl Request {
+    fn bodies(&self) -> Result<Vec<Body>, String> {
+        let id =
+            |id: &str| MessageId::parse(id).ok_or(format!("{id:?} is not the ID of a message"));
+        let (text, parts) = (&self.text, split::parts(&self.text));
+        match (&self.reply_to, &self.edits, &self.deletes, &self.reacts) {
+            (None, None, Some(of), None) => Ok(vec![Body::deletion(id(of)?)]),
+            _ if text.trim().is_empty() => Err("it has no text".to_owned()),
+            (None, None, None, None) => Ok(parts.map(Body::text).collect()),
+            (Some(to), None, None, None) => parts.map(|it| Ok(Body::reply(it, id(to)?))).collect(),
+            _ if text.len() > limits::BODY_BYTES => Err("its text has over 16 KiB".to_owned()),
+            (None, Some(of), None, None) => Ok(vec![Body::edit(text, id(of)?)]),
+            (None, None, None, Some(to)) => {
+                let unknown = |_| format!("no emoji is called {text:?}");
+                Ok(vec![Body::reaction(emoji::reaction(text.trim()).map_err(unknown)?, id(to)?)])
+            }
+            _ => Err("give only one of reply_to, edits, deletes and reacts".to_owned()),
+        }
+    }
+}
+
+/// Messages for one recipient, each with the number of its line.
+struct Addressed {
+    to: Recipient,
+    bodies: Vec<(u64, Body)>,
+}
+
+struct Input {
+    client: Client,
+    /// The recipient of lines that name none.
+    default: Option<Recipient>,
+    json: bool,
+    /// The beginning of a JSON object whose line has not ended.
+    object: String,
+    /// The line of the last piece.
+    line: u64,
+    /// Messages without an outcome, with their lines.
+    under_way: BTreeMap<LocalId, u64>,
+    /// The first line that was not sent.
+    failed: Option<(u64, Kind)>,
+}
+
+/// Sends standard input until it ends and all messages have an outcome. Exits with 65 if a line was
+/// invalid, and with 5 if it was refused.
+pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -> Outcome {
+    let default = match &to {
+        Some(name) => Some(send::recipient(&client, name).await?.into()),
+        None => None,
+    };
+    let mut changes = client.changes();
+    let (object, under_way) = (String::new(), BTreeMap::new());
+    let mut input = Input { client, default, json, object, line: 0, under_way, failed: None };
+    let (mut lines, mut is_open) = (Lines::new(tokio::io::stdin(), false), true);
+    while is_open || !input.under_way.is_empty() {
+        tokio::select! {
+            batch = lines.next(), if is_open && input.under_way.len() < UNDER_WAY => {
+                let batch = batch?;
+                is_open = !batch.last;
+                input.write(batch.pieces).await?;
+            }
+            changed = changes.changed() => {
+                changed.map_err(|_| ClientError::Closed)?;
+                input.settle().await?;
+            }
+        }
+    }
+    input.failed.map_or(Ok(End::Done), |(line, kind)| {
+        Err(Failure::text(kind, format!("not all lines were sent (first: line {line})")))
+    })
+}
+
+impl Input {
+    /// Stores the messages, with one disk write for consecutive ones to the same recipient.
+    async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), Failure> {
+        let mut groups: Vec<Addressed> = Vec::new();
+        for piece in pieces {
+            let Some(request) = self.request(piece) else { continue };
+            match (request.and_then(|request| self.address(&request)), groups.last_mut()) {
+                (Ok(next), Some(last)) if last.to == next.to => last.bodies.extend(next.bodies),
+                (Ok(next), _) => groups.push(next),
+                (Err(why), _) => self.fail(self.line, Kind::Data, &why),
+            }
+        }
+        for Addressed { to, bodies } in groups {
+            let (lines, bodies): (Vec<_>, Vec<_>) = bodies.into_iter().unzip();
+            self.client.room().await;
+            let ids = self.client.write_many(to, bodies).await?;
+            self.under_way.extend(ids.into_iter().zip(lines));
+        }
+        Ok(())
+    }
+
+    /// `None` while the line of an object goes on.
+    fn request(&mut self, piece: Piece) -> Option<Result<Request, String>> {
+        let is_first = std::mem::replace(&mut self.line, piece.line) != piece.line;
+        let begins_object = self.json && is_first && piece.text.trim_start().starts_with('{');
+        if self.object.is_empty() && !begins_object {
+            return Some(Ok(Request { text: piece.text, ..Request::default() }));
+        }
+        if self.object.len() <= OBJECT_BYTES {
+            self.object.push_str(&piece.text);
+        }
+        (!piece.goes_on).then(|| match std::mem::take(&mut self.object) {
+            object if object.len() > OBJECT_BYTES => Err("it has over 1 MiB".to_owned()),
+            object => serde_json::from_str(&object).map_err(|why| format!("invalid JSON: {why}")),
+        })
+    }
+
+    fn address(&self, request: &Request) -> Result<Addressed, String> {
+        let to = match &request.to {
+            Some(name) => talk::full_name("to", name).map_err(|why| why.to_string())?.into(),
+            None => self.default.clone().ok_or("name its recipient with the key \"to\"")?,
+        };
+        let bodies = request.bodies()?.into_iter().map(|body| (self.line, body)).collect();
+        Ok(Addressed { to, bodies })
+    }
+
+    /// Forgets committed messages, and reports refused ones.
+    async fn settle(&mut self) -> Result<(), Failure> {
+        let before = std::mem::take(&mut self.under_way);
+        for message in self.client.waiting() {
+            let Some(&line) = before.get(&message.id) else { continue };
+            match message.state {
+                WaitingState::Failed(refusal) => {
+                    self.fail(line, Kind::Refused, &refusal.to_string());
+                    self.client.withdraw(message.id).await?;
+                }
+                WaitingState::Accepted { .. } => {}
+                WaitingState::Held | WaitingState::Sent { .. } => {
+                    self.under_way.insert(message.id, line);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn fail(&mut self, line: u64, kind: Kind, why: &str) {
+        warn(&format!("line {line} was not sent: {why}"));
+        self.failed.get_or_insert((line, kind));
+    }
+}
