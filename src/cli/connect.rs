@@ -2,7 +2,7 @@
 //! cluster keys.
 
 use super::args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
-use super::effective::keys_beside;
+use super::installed::{Machine, named_file};
 use super::outcome::{Failure, Kind};
 use super::{chat, first_login};
 use crate::chat::ids::ClusterId;
@@ -17,7 +17,6 @@ use crate::config::{self, ConfigError};
 use crate::tls::{self, Fingerprint, KeysError};
 use crate::wire::message::place;
 use std::io::{self, BufRead, IsTerminal, Write};
-use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -152,12 +151,13 @@ impl TrustArgs {
     /// Like [`Self::security`], for administrators: if no key is given, expects the cluster whose
     /// keys lie beside `nodes.conf`.
     pub fn of_operator(&self, nodes: Option<&Path>) -> Result<Security, Failure> {
-        let given = self.security();
-        let Some(file) = nodes_file(nodes).filter(|_| !given.plain && given.expected.is_none())
-        else {
+        let machine = Machine::find(nodes)?;
+        let plain = self.insecure_plain || (machine.is_plain() && self.fingerprint.is_none());
+        let given = Security { plain, ..self.security() };
+        let Some(keys) = machine.keys().filter(|_| !given.plain && given.expected.is_none()) else {
             return Ok(given);
         };
-        match tls::authority_of(&keys_beside(&file)) {
+        match tls::authority_of(&keys) {
             Ok(key) => Ok(given.expecting(Some(key))),
             Err(KeysError::Missing(_)) => Ok(given),
             Err(why) => Err(why.into()),
@@ -322,21 +322,21 @@ pub(super) async fn ask(question: String, again: Option<&'static str>) -> Result
 
 impl TargetArgs {
     pub fn security(&self) -> Result<Security, Failure> {
+        // A server that is named by its address need not belong to the installed cluster.
+        if !self.node.is_empty() && named_file(self.nodes.as_deref()).is_none() {
+            return Ok(self.trust.security());
+        }
         self.trust.of_operator(self.nodes.as_deref())
     }
 }
 
 /// Client addresses of the servers that `status` and `dash` ask, as `host:port`: from `--node`,
-/// else `--nodes`, else `./nodes.conf`, else the default address.
+/// else those that this [`Machine`] knows.
 pub(super) fn targets(args: &TargetArgs) -> Result<Vec<String>, Failure> {
     if !args.node.is_empty() {
         return Ok(args.node.clone());
     }
-    let Some(file) = nodes_file(args.nodes.as_deref()) else {
-        let port = config::SINGLE_CLIENT_PORT;
-        return Ok(vec![SocketAddr::from((IpAddr::from([127, 0, 0, 1]), port)).to_string()]);
-    };
-    let nodes = config::read(&file)?;
+    let nodes = Machine::find(args.nodes.as_deref())?.nodes()?;
     Ok(nodes.nodes.iter().map(|n| place(&n.host, n.client)).collect())
 }
 
@@ -350,11 +350,16 @@ pub(super) async fn find_targets(
     args: &TargetArgs,
     seek: &SeekArgs,
 ) -> Result<(Vec<String>, Security), Failure> {
-    let security = args.security()?;
-    if !args.node.is_empty() || nodes_file(args.nodes.as_deref()).is_some() {
-        return Ok((targets(args)?, security));
+    let is_installed = || -> Result<bool, Failure> {
+        let machine = Machine::find(None)?;
+        let nodes = machine.nodes()?;
+        let is_meant = seek.cluster.as_ref().is_none_or(|name| *name == nodes.cluster);
+        Ok(machine.settings.is_some() && is_meant)
+    };
+    if !args.node.is_empty() || named_file(args.nodes.as_deref()).is_some() || is_installed()? {
+        return Ok((targets(args)?, args.security()?));
     }
-    let security = security.expecting(known_key(seek.cluster.as_deref()));
+    let security = args.trust.security().expecting(known_key(seek.cluster.as_deref()));
     let found = status::discover(seek.discovery, seek.cluster.as_deref(), security).await?;
     if !found.is_empty() {
         return Ok((found, security));
@@ -377,22 +382,4 @@ fn known_key(cluster: Option<&str>) -> Option<Fingerprint> {
     let state = state.or_else(|| config::dirs::state().ok())?;
     let pins = Pins::load(Some(&state)).ok()?;
     pins.named(cluster?).next()
-}
-
-/// The `nodes.conf` to use: the one given, else that of the environment, else the one in the
-/// current directory.
-#[must_use]
-pub(super) fn nodes_file(given: Option<&Path>) -> Option<PathBuf> {
-    // Not read by clap, for which a variable conflicts with arguments, and an empty one is wrong.
-    let variable = std::env::var_os("RUSTCHAT_NODES").filter(|file| !file.is_empty());
-    given_or_here(given.map(Path::to_path_buf).or_else(|| variable.map(PathBuf::from)))
-}
-
-/// The file given, else the `nodes.conf` in the current directory.
-#[must_use]
-pub(super) fn given_or_here(given: Option<PathBuf>) -> Option<PathBuf> {
-    given.or_else(|| {
-        let here = PathBuf::from("nodes.conf");
-        here.is_file().then_some(here)
-    })
 }
