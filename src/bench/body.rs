@@ -57,7 +57,11 @@ fn noise(seed: u64) -> impl Iterator<Item = char> {
 
 /// Nanoseconds since the body was due; `None` if the body is not from a benchmark.
 pub(super) fn age_ns(body: &Body) -> Option<u64> {
-    let digits = std::str::from_utf8(body.data.get(..DIGITS)?).ok()?;
+    age_of_text_ns(&body.data)
+}
+
+pub(super) fn age_of_text_ns(text: &[u8]) -> Option<u64> {
+    let digits = std::str::from_utf8(text.get(..DIGITS)?).ok()?;
     Some(now_ns().saturating_sub(u64::from_str_radix(digits, 16).ok()?))
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Figures {
-    /// Always `rustchat`.
+    /// `rustchat`, unless the figures are those of a server that it is compared with.
     pub system: &'static str,
     pub job: &'static str,
     /// Messages sent.

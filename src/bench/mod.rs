@@ -5,6 +5,7 @@
 //!   `participants`, and with `bad_logins` on request. `report` has the results.
 //! - [`rooms`]: several such measurements with the members of one room.
 //! - [`search`]: searches among the messages of such a measurement.
+//! - [`irc`]: idle IRC clients, and a stream to one.
 //! - Long jobs (connections, links, failover, history): [`trials`].
 //! - Shared: `clients`, `sending` and `count` for messages, `figures` and `verdict` for reports.
 
@@ -14,6 +15,7 @@ mod clients;
 mod commits;
 mod count;
 mod figures;
+pub(crate) mod irc;
 mod measure;
 mod participants;
 mod progress;

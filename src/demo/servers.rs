@@ -28,6 +28,8 @@ pub(crate) struct Servers {
     keep: bool,
     /// Client addresses as `host:port`, in the order of node IDs.
     pub addresses: Vec<String>,
+    /// The same for IRC clients, if the layout has them.
+    pub irc: Vec<String>,
     /// UDP port for discovery.
     pub discovery: u16,
     /// Key of the cluster; `None` without TLS.
@@ -48,6 +50,8 @@ pub(crate) struct Layout {
     pub trust_new_links: bool,
     /// Give each server an admin port, listed in `nodes.conf`.
     pub admin: bool,
+    /// Give each server a port for IRC clients, with its own certificate unless `plain` is set.
+    pub irc: bool,
 }
 
 impl Servers {
@@ -72,6 +76,7 @@ impl Servers {
             dir,
             keep,
             addresses: Vec::new(),
+            irc: Vec::new(),
             discovery: 0,
             key: None,
             layout: layout.clone(),
@@ -178,6 +183,11 @@ impl Servers {
             )?;
             self.addresses.push(format!("127.0.0.1:{client_port}"));
             held.extend([client, peer]);
+            if self.layout.irc {
+                let irc = TcpListener::bind("127.0.0.1:0")?;
+                self.irc.push(irc.local_addr()?.to_string());
+                held.push(irc);
+            }
             if self.layout.admin {
                 let admin = TcpListener::bind("127.0.0.1:0")?;
                 writeln!(text, "admin = {}", admin.local_addr()?.port())?;
@@ -210,6 +220,13 @@ impl Servers {
         command.env_remove("NOTIFY_SOCKET").env("RUSTCHAT_CONFIG", "/dev/null");
         command.args(["serve", "--until-stdin-closes", "--node", &node_id.to_string(), "--nodes"]);
         command.arg(self.conf()).arg("--data").arg(self.data(node_id));
+        if let Some((_, address)) = (1..).zip(&self.irc).find(|(id, _)| *id == node_id) {
+            command.args(["--irc", address]);
+            if self.key.is_some() {
+                let keys = tls::node_file(&self.dir.join("keys"), node_id);
+                command.arg("--tls-cert").arg(&keys).arg("--tls-key").arg(&keys);
+            }
+        }
         if self.key.is_none() {
             command.arg("--insecure-plain");
         }
@@ -289,6 +306,7 @@ mod tests {
             dir,
             keep: false,
             addresses: Vec::new(),
+            irc: Vec::new(),
             discovery: 0,
             key: None,
             layout: Layout::default(),

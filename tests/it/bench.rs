@@ -275,3 +275,11 @@ fn a_history_is_stored_and_read_again() {
     let disk = history["disk_bytes"].as_array().unwrap();
     assert!(disk.len() == 3 && disk.iter().all(|b| b.as_u64() > Some(3000 * 100)), "{history}");
 }
+
+#[test]
+fn a_stream_reaches_an_irc_client_over_tls() {
+    let (code, report) = report(&["irc", "--messages", "2000", "--clients", "20"]);
+    assert_eq!(code, Some(0), "{report}");
+    assert!(report["deliveries"] == 2000 && report["idle_clients"] == 20, "{report}");
+    assert!(report["tls"] == true && report["bytes_per_client"].is_u64(), "{report}");
+}

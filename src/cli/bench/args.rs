@@ -76,6 +76,8 @@ pub enum JobArgs {
         #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = value_parser!(u32).range(1..=3600))]
         seconds: u32,
     },
+    /// The memory of idle IRC clients, then a stream to a receiver that uses IRC
+    Irc(IrcArgs),
     #[command(flatten)]
     Trial(TrialArgs),
 }
@@ -86,6 +88,24 @@ pub struct MessagesArgs {
     pub place: PlaceArgs,
     #[command(flatten)]
     pub load: LoadArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct IrcArgs {
+    /// Number of idle IRC clients, all on one of three servers
+    #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=10_000))]
+    pub clients: u32,
+    /// Also send the stream through this IRC server of your own, from IRC to IRC. It must need no
+    /// TLS or account, and have no flood limits
+    #[arg(long, value_name = "HOST:PORT")]
+    pub other: Option<String>,
+    /// Do not use TLS
+    #[arg(long)]
+    pub insecure_plain: bool,
+    #[command(flatten)]
+    pub load: LoadArgs,
+    #[command(flatten)]
+    pub window: WindowArgs,
 }
 
 /// The room, and its messages after the stream.

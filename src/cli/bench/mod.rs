@@ -9,12 +9,16 @@ mod trials;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
+use crate::bench::irc::{self, IrcPlan};
 use crate::bench::rooms::{self, RoomPlan};
 use crate::bench::search::{self, SearchPlan};
 use crate::bench::{self, Bounds, Job, Plan, Verdict};
 use crate::chat::text::{printable_json, printable_lines};
 use crate::client::Finding;
-use args::{BenchArgs, BoundArgs, JobArgs, LoadArgs, MessagesArgs, PlaceArgs, RoomArgs};
+use crate::client::security::Security;
+use crate::config::StoreUrl;
+use crate::demo::servers::{CLUSTER, Layout};
+use args::{BenchArgs, BoundArgs, IrcArgs, JobArgs, LoadArgs, MessagesArgs, PlaceArgs, RoomArgs};
 use cluster::Cluster;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
@@ -58,6 +62,7 @@ async fn measure(job: &JobArgs) -> anyhow::Result<End> {
             let search = SearchPlan { per_second: *rate, seconds: *seconds };
             searching(messages, search, window.window).await
         }
+        JobArgs::Irc(args) => over_irc(args).await,
         JobArgs::Trial(args) => trials::run(args).await,
     }
 }
@@ -95,6 +100,19 @@ async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyh
     cluster.end().await?;
     let report = report?;
     show(load.bounds.json, &report, &report.text(), report.verdict.as_ref())
+}
+
+async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
+    files::allow(args.clients, "--clients")?;
+    let (plain, stores) = (args.insecure_plain, vec![StoreUrl::Embedded; 3]);
+    let layout = Layout { cluster: CLUSTER.to_owned(), plain, irc: true, ..Layout::default() };
+    let security = Security { plain, ..Security::default() };
+    let (servers, finding) = cluster::start(&layout, &stores, security)?;
+    cluster::wait_for_leader(&finding).await?;
+    let plan = Plan { finding, ..plan(Job::Stream, STREAM, &args.load, args.window.window)? };
+    let (gateways, other) = (servers.irc.clone(), args.other.clone());
+    let report = irc::run(&plan, &IrcPlan { gateways, clients: args.clients, other }).await?;
+    show(args.load.bounds.json, &report, &report.text(), report.figures.verdict.as_ref())
 }
 
 /// Connects to the cluster or starts one, and completes the plan with it.

@@ -19,7 +19,7 @@ impl ClusterControl for Servers {
     }
 
     async fn transfer(&mut self, to: u32) -> anyhow::Result<()> {
-        let admin = AdminArgs { admin: Vec::new(), nodes: Some(self.conf()) };
+        let admin = AdminArgs { nodes: Some(self.conf()), ..AdminArgs::default() };
         match operate::send_order(&admin, &json!({ "order": "transfer", "seat": to })).await {
             Ok(Answer::Done(_)) => Ok(()),
             Ok(Answer::Failed(failure)) | Err(failure) => Err(failure.error),
@@ -32,7 +32,7 @@ impl ClusterControl for Servers {
     }
 
     async fn counter(&mut self, series: &str) -> anyhow::Result<u64> {
-        let admin = AdminArgs { admin: Vec::new(), nodes: Some(self.conf()) };
+        let admin = AdminArgs { nodes: Some(self.conf()), ..AdminArgs::default() };
         let pages = operate::metrics(&admin).await.map_err(|failure| failure.error)?;
         let value = |line: &str| line.strip_prefix(series)?.trim().parse::<u64>().ok();
         Ok(pages.iter().filter_map(|page| page.lines().find_map(value)).sum())

@@ -117,7 +117,7 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
             plain: false,
             discovery: own.first().map(|first| first.discovery),
             trust_new_links: true,
-            admin: false,
+            ..Layout::default()
         };
         let (servers, finding) = start(&layout, &stores, Security::default())?;
         linked.push(links::Cluster { name: layout.cluster, finding });
