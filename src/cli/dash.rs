@@ -4,7 +4,7 @@
 use super::args::DashArgs;
 use super::connect::find_targets;
 use super::operate::args::AdminArgs;
-use super::operate::{Answer, send_order};
+use super::operate::{Answer, log_in, send_order};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
@@ -34,16 +34,20 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
     }
     let (addresses, security) = match replay {
         Some(_) => (Vec::new(), args.target.security()?),
-        None => find_targets(&args.target, &args.seek).await?,
+        None => find_targets(&args.operator.target(&args.target), &args.seek).await?,
     };
     if once {
         return print(&dash::ask(addresses, PATIENCE, security).await);
     }
+    let act = match &args.admin {
+        Some(address) => Some(admin(args, address.as_deref()).await?),
+        None => None,
+    };
     let setup = Setup {
         addresses,
         security,
         theme: args.theme.clone(),
-        act: args.admin.as_ref().map(|address| admin(args, address.as_deref())),
+        act,
         record: args.record.as_deref().map(recording).transpose()?,
         replay,
     };
@@ -54,11 +58,12 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
     shown.map(|_| End::Done).map_err(|why| Failure::new(Kind::Io, why))
 }
 
-/// Sends changes to the admin address of a server on this machine.
-fn admin(args: &DashArgs, address: Option<&str>) -> Act {
+/// Sends changes to a server. An operator logs in now, while the terminal can still ask.
+async fn admin(args: &DashArgs, address: Option<&str>) -> Result<Act, Failure> {
     let admin = address.into_iter().map(str::to_owned).collect();
-    let to = AdminArgs { admin, nodes: args.target.nodes.clone() };
-    Arc::new(move |action| {
+    let to = AdminArgs { admin, nodes: args.target.nodes.clone(), operator: args.operator.clone() };
+    log_in(&to).await?;
+    Ok(Arc::new(move |action| {
         let to = to.clone();
         Box::pin(async move {
             match send_order(&to, &order(action)).await {
@@ -67,7 +72,7 @@ fn admin(args: &DashArgs, address: Option<&str>) -> Act {
                 Ok(Answer::Nobody(text) | Answer::Confirm { text, .. }) => Err(text),
             }
         })
-    })
+    }))
 }
 
 fn order(action: Action) -> Value {

@@ -1,8 +1,8 @@
 //! `rustchat keys`: creates the keys of a cluster and its servers, and manages the clusters that
 //! clients on this machine trust.
 
-use super::connect::nodes_file;
-use super::effective::{keys_beside, keys_of_data};
+use super::effective::keys_of_data;
+use super::installed::{Machine, named_file};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use crate::chat::ids::ClusterId;
@@ -11,7 +11,8 @@ use crate::client::security::Pins;
 use crate::config;
 use crate::tls::{self, Identity, KeysError, NodeKeys, Validity};
 use clap::{Args, Subcommand};
-use std::io::Write;
+use std::io::{ErrorKind, Write};
+use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -26,8 +27,8 @@ pub struct PlaceArgs {
     /// Directory of the keys [default: `keys` beside nodes.conf]
     #[arg(long, value_name = "DIR")]
     pub keys: Option<PathBuf>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
 }
@@ -82,31 +83,33 @@ pub(super) fn run(command: &KeysCommand) -> Outcome {
 }
 
 impl PlaceArgs {
-    fn dir(&self) -> PathBuf {
-        let usual = || match nodes_file(self.nodes.as_deref()) {
-            Some(file) => keys_beside(&file),
-            // The keys of the single-server cluster that `serve` runs without nodes.conf, if it has
-            // run.
-            None => of_one().filter(|dir| dir.is_dir()).unwrap_or_else(|| PathBuf::from("keys")),
-        };
-        self.keys.clone().unwrap_or_else(usual)
+    fn dir(&self) -> Result<PathBuf, Failure> {
+        if let Some(dir) = &self.keys {
+            return Ok(dir.clone());
+        }
+        let machine = Machine::find(self.nodes.as_deref())?;
+        Ok(machine.keys().or_else(|| of_one(&machine)).unwrap_or_else(|| PathBuf::from("keys")))
     }
 }
 
-/// The keys of a single-server cluster that was started without `nodes.conf`.
-fn of_one() -> Option<PathBuf> {
+/// The keys of a single-server cluster without `nodes.conf`, if it has run.
+fn of_one(machine: &Machine) -> Option<PathBuf> {
     let one = config::single();
-    let node_id = one.nodes.first()?.node_id;
-    Some(keys_of_data(&config::dirs::data(&one.cluster, node_id).ok()?))
+    let data = machine.data(&one, one.nodes.first()?.node_id).ok()?;
+    Some(keys_of_data(&data)).filter(|dir| dir.is_dir())
 }
 
 fn init(place: &PlaceArgs, cluster: Option<&str>) -> Outcome {
-    let nodes = nodes_file(place.nodes.as_deref()).map(|file| config::read(&file)).transpose()?;
+    let machine = Machine::find(place.nodes.as_deref())?;
+    // A name alone means a new cluster, not the installed one.
+    let is_new = cluster.is_some() && machine.file != named_file(place.nodes.as_deref());
+    let nodes = machine.file.filter(|_| !is_new).map(|file| config::read(&file)).transpose()?;
     let named = cluster.map(str::to_owned).or(nodes.as_ref().map(|nodes| nodes.cluster.clone()));
     let Some(cluster) = named else {
         return Err(Failure::usage("no nodes.conf here: name it with --nodes, or give --cluster"));
     };
-    let (dir, now) = (place.dir(), SystemTime::now());
+    let dir = if is_new && place.keys.is_none() { PathBuf::from("keys") } else { place.dir()? };
+    let now = SystemTime::now();
     let new = authority(&dir, &cluster, now)?;
     let (mut made, mut lines) = (0, Vec::new());
     for node in nodes.iter().flat_map(|nodes| &nodes.nodes) {
@@ -179,23 +182,31 @@ fn node(node_id: u32, renew: bool, place: &PlaceArgs) -> Outcome {
         let text = format!("a node ID is a number from 1 to {}", crate::limits::MAX_NODE_ID);
         return Err(Failure::usage(text));
     }
-    let dir = place.dir();
+    let dir = place.dir()?;
+    let owner = std::fs::metadata(tls::node_file(&dir, node_id)).map(|old| (old.uid(), old.gid()));
     let made =
         tls::make_node(&dir, node_id, renew, SystemTime::now()).map_err(|why| match why {
             KeysError::Exists(file) => {
                 Failure::usage(format!("{} exists already: --renew replaces it", file.display()))
             }
             KeysError::Missing(file) => Failure::config(format!(
-                "{} is missing: `rustchat keys init` makes a cluster's keys, once",
+                "{} is missing: run this where `rustchat setup` or `rustchat keys init` made the \
+                 cluster's keys, or name that directory with --keys",
                 file.display()
             )),
             why => why.into(),
         })?;
+    // The server must be able to read a key that root has renewed.
+    if let Ok((uid, gid)) = owner
+        && rustix::process::geteuid().is_root()
+    {
+        lchown(&made, Some(uid), Some(gid))?;
+    }
     print(&[format!("{}: for server {node_id}", made.display())])
 }
 
 fn show(place: &PlaceArgs, state: Option<&Path>) -> Outcome {
-    let dir = place.dir();
+    let dir = place.dir()?;
     let mut out = output();
     let mut found = false;
     match tls::authority_of(&dir) {
@@ -205,8 +216,15 @@ fn show(place: &PlaceArgs, state: Option<&Path>) -> Outcome {
             for node_id in 1..=crate::limits::MAX_NODE_ID {
                 let file = tls::node_file(&dir, node_id);
                 if file.is_file() {
-                    let keys = Identity::load(&file, node_id)?.keys();
-                    writeln!(out, "  server {node_id}: {}", validity(&keys, node_id))?;
+                    let state = match Identity::load(&file, node_id) {
+                        Err(KeysError::Io { error, .. })
+                            if error.kind() == ErrorKind::PermissionDenied =>
+                        {
+                            "only its owner can read the key".to_owned()
+                        }
+                        loaded => validity(&loaded?.keys(), node_id),
+                    };
+                    writeln!(out, "  server {node_id}: {state}")?;
                 }
             }
         }

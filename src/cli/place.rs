@@ -1,9 +1,10 @@
 //! Options that say where a stopped server keeps its data.
 
-use super::connect::nodes_file;
+use super::installed::Machine;
 use super::outcome::{Failure, Kind};
 use crate::chat::ids::ClusterId;
-use crate::config::{self, StoreUrl, own_node};
+use crate::config::StoreUrl;
+use crate::config::founded::absolute;
 use crate::store::check::DataLocation;
 use crate::store::mongo::DatabaseLocation;
 use crate::store::{NO_MONGODB, StoreError};
@@ -21,8 +22,8 @@ pub struct PlaceArgs {
     /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
     #[arg(long, value_name = "ID")]
     pub node: Option<u32>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
 }
@@ -31,6 +32,25 @@ impl PlaceArgs {
     /// Returns the directory or database that `serve` would use with the same options.
     pub fn find(&self) -> Result<DataLocation, Failure> {
         find(self.data.as_deref(), self.store.as_deref(), self.node, self.nodes.as_deref())
+    }
+
+    /// Options that name `place` from any directory of this machine. Passwords are left out.
+    pub(super) fn options(&self, place: &DataLocation) -> Vec<String> {
+        let path = |path: &Path| absolute(path).display().to_string();
+        let node_id = match place {
+            DataLocation::Directory(dir) => return vec!["--data".to_owned(), path(dir)],
+            DataLocation::Database(database) => database.node_id,
+        };
+        let nodes = super::installed::named_file(self.nodes.as_deref());
+        let all = [
+            ("--node", Some(node_id.to_string())),
+            ("--nodes", nodes.as_deref().map(path)),
+            ("--store", self.store.clone().map(|url| StoreUrl::Mongo(url).to_string())),
+        ];
+        all.into_iter()
+            .filter_map(|(flag, value)| Some([flag.to_owned(), value?]))
+            .flatten()
+            .collect()
     }
 }
 
@@ -44,19 +64,15 @@ pub(super) fn find(
     if let Some(dir) = dir {
         return Ok(DataLocation::Directory(dir.to_owned()));
     }
-    let nodes = match nodes_file(nodes) {
-        Some(file) => config::read(&file)?,
-        None => config::single(),
-    };
-    let own = own_node::find(&nodes, node, &own_node::System)?;
+    let machine = Machine::find(nodes)?;
+    let nodes = machine.nodes()?;
+    let own = machine.own(&nodes, node)?;
     let store = match store.map(StoreUrl::parse) {
         Some(store) => store.map_err(|why| Failure::usage(format!("--store: {why}")))?,
-        None => nodes.store.clone(),
+        None => machine.store(&nodes)?,
     };
     Ok(match store {
-        StoreUrl::Embedded => {
-            DataLocation::Directory(config::dirs::data(&nodes.cluster, own.node_id)?)
-        }
+        StoreUrl::Embedded => DataLocation::Directory(machine.data(&nodes, own.node_id)?),
         StoreUrl::Mongo(_) if cfg!(not(feature = "mongodb")) => {
             return Err(Failure::config(NO_MONGODB));
         }

@@ -1,7 +1,8 @@
-//! Repeats `config check` as the user that systemd runs the server as, since root can read every
-//! file.
+//! The user and the directories of the systemd service, and commands that root repeats as that user.
 
+use super::args::ServeArgs;
 use super::effective::Effective;
+use super::installed::Machine;
 use super::outcome::{Failure, Kind};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -16,27 +17,63 @@ const UNITS: [&str; 3] = [
     "/lib/systemd/system/rustchat.service",
 ];
 /// Configuration directory of an installed server.
-const INSTALLED: &str = "/etc/rustchat";
-/// The variable with the unit's data directory, and that directory.
-const STATE: (&str, &str) = ("STATE_DIRECTORY", "/var/lib/rustchat");
+pub(super) const CONFIG_DIR: &str = "/etc/rustchat";
+/// The unit's directory for data, and the variable in which systemd names it.
+pub(super) const STATE_DIR: &str = "/var/lib/rustchat";
+const STATE_VARIABLE: &str = "STATE_DIRECTORY";
 
-/// If root checks an installed server, runs this command again as the service's user. Returns the
-/// errors that user gets.
-pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
-    let unit = UNITS.iter().find_map(|unit| std::fs::read_to_string(unit).ok());
-    let named = unit.as_ref().and_then(|unit| unit.lines().find_map(|l| l.strip_prefix("User=")));
-    let installed = effective.keys.value.starts_with(INSTALLED) || unit.is_some();
-    let name = named.unwrap_or(USER).trim();
-    let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
-    let Some((uid, gid)) = find(&users, name).filter(|(uid, _)| *uid != 0) else { return Ok(()) };
-    if !rustix::process::getuid().is_root() || !installed {
+pub(super) struct User {
+    name: String,
+    pub uid: u32,
+    pub gid: u32,
+}
+
+fn unit() -> Option<String> {
+    UNITS.iter().find_map(|unit| std::fs::read_to_string(unit).ok())
+}
+
+/// The service's user, if it exists and is not root.
+pub(super) fn user() -> Option<User> {
+    let unit = unit().unwrap_or_default();
+    let name = unit.lines().find_map(|line| line.strip_prefix("User=")).unwrap_or(USER).trim();
+    let (uid, gid) = find(&std::fs::read_to_string("/etc/passwd").ok()?, name)?;
+    (uid != 0).then(|| User { name: name.to_owned(), uid, gid })
+}
+
+/// This command, as the service would run it.
+fn again_as(user: &User) -> std::io::Result<Command> {
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(std::env::args_os().skip(1)).uid(user.uid).gid(user.gid);
+    if std::env::var_os(STATE_VARIABLE).is_none() && Path::new(STATE_DIR).is_dir() {
+        command.env(STATE_VARIABLE, STATE_DIR).env("HOME", STATE_DIR).env_remove("XDG_STATE_HOME");
+    }
+    Ok(command)
+}
+
+/// Replaces root's plain `serve --rejoin` on an installed server by the same command of the
+/// service's user. It would otherwise fill a directory that the service cannot use.
+pub(super) fn rejoin_as_service(args: &ServeArgs) -> Result<(), Failure> {
+    let sources = args.settings.sources();
+    let by_hand = rustix::process::getuid().is_root() && std::env::var_os(STATE_VARIABLE).is_none();
+    if !args.rejoin || !by_hand || args.settings.data.is_some() {
         return Ok(());
     }
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(std::env::args_os().skip(1)).uid(uid).gid(gid).stdin(Stdio::null());
-    if std::env::var_os(STATE.0).is_none() && Path::new(STATE.1).is_dir() {
-        command.env(STATE.0, STATE.1);
-    }
+    let nodes = sources.nodes().map(|given| given.value);
+    let is_service = sources.file().is_some_and(|file| file.starts_with(CONFIG_DIR))
+        && Machine::find(nodes.as_deref()).is_ok_and(|machine| machine.is_service());
+    let Some(user) = user().filter(|_| is_service) else { return Ok(()) };
+    let why = again_as(&user)?.exec();
+    Err(Failure::config(format!("cannot run this as the service's user {}: {why}", user.name)))
+}
+
+/// If root, who can read every file, checks an installed server, runs this command again as the
+/// service's user. Returns the errors that user gets.
+pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
+    let installed = effective.keys.value.starts_with(CONFIG_DIR) || unit().is_some();
+    let applies = installed && rustix::process::getuid().is_root();
+    let Some(user) = user().filter(|_| applies) else { return Ok(()) };
+    let (mut command, name) = (again_as(&user)?, &user.name);
+    command.stdin(Stdio::null());
     let output = match command.output() {
         Ok(output) => output,
         Err(why) => {

@@ -4,6 +4,7 @@
 use super::args::StoreCommand;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
+use super::owner::KeepOwner;
 use super::place;
 use crate::chat::command::Command;
 use crate::store::StoreError;
@@ -17,6 +18,7 @@ use std::io::{self, BufWriter, Write};
 pub(super) fn run(command: &StoreCommand) -> Outcome {
     let StoreCommand::Check { dump, dir, store, node, nodes } = command;
     let place = place::find(dir.as_deref(), store.as_deref(), *node, nodes.as_deref())?;
+    let _owner = KeepOwner::of_data(&place);
     let mut out = BufWriter::new(output());
     let report = if *dump {
         check::check(&place, &mut out, &commands, true)?

@@ -70,6 +70,7 @@ mod tests {
             incarnation: node_id.to_string(),
             last: Some(LogPosition { term, index }),
             members: Vec::new(),
+            options: Vec::new(),
             raft_id: node_id,
             schema: 1,
             snapshot: None,

@@ -10,7 +10,9 @@ mod quorum;
 
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
+use super::owner::KeepOwner;
 use super::place::{PlaceArgs, refused};
+use super::shell;
 use super::talk::rfc3339;
 use crate::chat::text::{printable, printable_json};
 use crate::clock::now_ms;
@@ -40,10 +42,11 @@ pub(super) fn run(command: &RecoverCommand) -> Outcome {
 }
 
 /// Makes the plan of a stopped server.
-fn make_plan(place: &PlaceArgs) -> Result<Plan, Failure> {
-    let place = place.find()?;
+fn make_plan(args: &PlaceArgs) -> Result<Plan, Failure> {
+    let place = args.find()?;
+    let _owner = KeepOwner::of_data(&place);
     let survey = check::survey(&place).map_err(refused)?;
-    Plan::of(&place, &survey, rfc3339(now_ms()))
+    Ok(Plan { options: args.options(&place), ..Plan::of(&place, &survey, rfc3339(now_ms()))? })
 }
 
 fn make(
@@ -123,13 +126,11 @@ fn compare(
         writeln!(out, "warning: {}", printable(&warning))?;
     }
     if let Some(file) = file {
-        writeln!(
-            out,
-            "on server {id}, with its --data or --store: rustchat recover quorum --plan {} \
-             --accept-data-loss {}",
-            file.display(),
-            printable(&best.cluster)
-        )?;
+        let options: String = best.options.iter().map(|word| shell::word(word) + " ").collect();
+        let (plan, cluster) = (shell::path(file), shell::word(&best.cluster));
+        let command =
+            format!("rustchat recover quorum {options}--plan {plan} --accept-data-loss {cluster}");
+        writeln!(out, "on server {id}, with the merged plan there: {}", printable(&command))?;
     }
     Ok(())
 }

@@ -54,6 +54,9 @@ pub(super) struct Plan {
     pub last: Option<LogPosition>,
     /// The members of the cluster, as far as this server knows.
     pub members: Vec<PlannedMember>,
+    /// Command line options that name the data on its machine. Plans of 0.1.0 have none.
+    #[serde(default)]
+    pub options: Vec<String>,
     pub raft_id: u64,
     /// Version of the file format.
     pub schema: u32,
@@ -125,6 +128,7 @@ impl Plan {
             incarnation: identity.incarnation.iter().map(|byte| format!("{byte:02x}")).collect(),
             last: survey.bounds.last.map(Into::into),
             members,
+            options: Vec::new(),
             raft_id: identity.raft_id,
             schema: SCHEMA,
             snapshot: survey.bounds.purged.map(Into::into),
@@ -154,7 +158,7 @@ impl Plan {
     /// Whether both plans describe the same data, regardless of when they were made.
     #[must_use]
     pub(super) fn is_of(&self, other: &Self) -> bool {
-        Self { at: String::new(), ..self.clone() } == Self { at: String::new(), ..other.clone() }
+        *self == Self { at: self.at.clone(), options: self.options.clone(), ..other.clone() }
     }
 }
 

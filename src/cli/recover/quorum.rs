@@ -7,6 +7,7 @@ use crate::chat::command::Command;
 use crate::chat::text::printable;
 use crate::cli::outcome::End;
 use crate::cli::outcome::{Failure, Kind};
+use crate::cli::owner::KeepOwner;
 use crate::cli::place::{PlaceArgs, refused};
 use crate::cli::wait_for;
 use crate::clock::now_ms;
@@ -43,6 +44,7 @@ pub(super) fn run(
     }
     out.flush()?;
     let place = place.find()?;
+    let _owner = KeepOwner::of_data(&place);
     let mut done = None;
     wait_for(async {
         done = Some(change(&place, &now, bump).await?);

@@ -1,0 +1,227 @@
+//! Finds the cluster and the server that a command is about: by `--nodes`, else `RUSTCHAT_NODES`,
+//! else `./nodes.conf`, else the configuration file of the server that is installed here.
+
+use super::effective::keys_beside;
+use super::outcome::Failure;
+use super::service;
+use super::setting_args::SettingArgs;
+use crate::config::founded::{self, Founded, absolute};
+use crate::config::settings::{DEFAULT_FILE, Given, Settings, Sources};
+use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
+use crate::wire::message::place;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+const NODES_VARIABLE: &str = "RUSTCHAT_NODES";
+
+/// What this machine knows about a cluster and its own server.
+pub(super) struct Machine {
+    /// The `nodes.conf` to use.
+    pub file: Option<PathBuf>,
+    /// The valid settings of the installed server, unless `file` is not its `nodes.conf`.
+    pub settings: Option<Settings>,
+    /// Errors in these settings. They do not keep anybody from asking a running server.
+    errors: Vec<ConfigError>,
+}
+
+impl Machine {
+    /// `given` is the value of `--nodes`.
+    pub(super) fn find(given: Option<&Path>) -> Result<Self, Failure> {
+        Self::of(named_file(given), &sources())
+    }
+
+    fn of(named: Option<PathBuf>, sources: &Sources) -> Result<Self, Failure> {
+        let plain = |file| Ok(Self { file, settings: None, errors: Vec::new() });
+        // `/dev/null` turns the configuration file off.
+        if sources.file().is_none_or(|file| file.exists() && !file.is_file()) {
+            return plain(named);
+        }
+        let (settings, errors) = sources.load_valid();
+        let own = settings.nodes.as_ref().map(|nodes| nodes.value.clone());
+        match (named, own) {
+            (Some(named), own) if own.as_deref().map(absolute) != Some(absolute(&named)) => {
+                plain(Some(named))
+            }
+            (None, None) if !errors.is_empty() => Err(errors.into()),
+            (named, own) => Ok(Self { file: named.or(own), settings: Some(settings), errors }),
+        }
+    }
+
+    fn setting<T: Clone>(&self, pick: fn(&Settings) -> &Option<Given<T>>) -> Option<T> {
+        pick(self.settings.as_ref()?).as_ref().map(|given| given.value.clone())
+    }
+
+    pub(super) fn nodes(&self) -> Result<Nodes, Failure> {
+        Ok(self.file.as_deref().map_or_else(|| Ok(config::single()), config::read)?)
+    }
+
+    /// This machine's server. `given` is the value of `--node`.
+    pub(super) fn own<'n>(
+        &self,
+        nodes: &'n Nodes,
+        given: Option<u32>,
+    ) -> Result<&'n Node, Failure> {
+        Ok(own_node::find(nodes, given.or(self.setting(|s| &s.node)), &own_node::System)?)
+    }
+
+    /// The client address of this machine's server, or of the first one if it has none or several.
+    pub(super) fn own_address(&self) -> Result<String, Failure> {
+        let nodes = self.nodes()?;
+        match self.own(&nodes, None) {
+            // `host` may be the address of a router, which does not forward from the inside.
+            Ok(own) => Ok(match own.listen.parse() {
+                Ok(ip) => SocketAddr::new(reachable(ip), own.client).to_string(),
+                Err(_) => place(&own.listen, own.client),
+            }),
+            Err(why) => {
+                nodes.nodes.first().map(|first| place(&first.host, first.client)).ok_or(why)
+            }
+        }
+    }
+
+    /// The directory of the keys; `None` for a cluster of one that keeps them beside its data.
+    pub(super) fn keys(&self) -> Option<PathBuf> {
+        self.setting(|s| &s.keys).or_else(|| self.file.as_deref().map(keys_beside))
+    }
+
+    /// Whether the installed server runs without TLS.
+    pub(super) fn is_plain(&self) -> bool {
+        self.settings.as_ref().is_some_and(|settings| settings.insecure_plain.value)
+    }
+
+    /// Fails on any error in the settings, since it may hide where the data is.
+    pub(super) fn store(&self, nodes: &Nodes) -> Result<StoreUrl, Failure> {
+        if !self.errors.is_empty() {
+            return Err(self.errors.clone().into());
+        }
+        Ok(self.setting(|s| &s.store).unwrap_or_else(|| nodes.store.clone()))
+    }
+
+    /// The data directory of a server on this machine.
+    pub(super) fn data(&self, nodes: &Nodes, node_id: u32) -> Result<PathBuf, Failure> {
+        if let Some(dir) = self.setting(|s| &s.data) {
+            return Ok(dir);
+        }
+        // A unit may name the directory by a flag or a variable, which no other process sees.
+        let keys = self.keys().filter(|_| self.settings.is_some());
+        let noted = keys.and_then(|keys| Founded::read(&founded::beside_keys(&keys, node_id)));
+        if let Some(noted) = noted.filter(|n| n.cluster == nodes.cluster && n.data.is_absolute()) {
+            return Ok(noted.data);
+        }
+        if self.is_service() {
+            return Ok(Path::new(service::STATE_DIR)
+                .join(&nodes.cluster)
+                .join(node_id.to_string()));
+        }
+        Ok(config::dirs::data(&nodes.cluster, node_id)?)
+    }
+
+    /// Whether the server is the one that the systemd unit starts.
+    pub(super) fn is_service(&self) -> bool {
+        let file = self.settings.as_ref().and_then(|settings| settings.file.as_deref());
+        file == Some(Path::new(DEFAULT_FILE)) && Path::new(service::STATE_DIR).is_dir()
+    }
+
+    /// Admin addresses of the servers that may run on this machine.
+    pub(super) fn admin_addresses(&self) -> Result<Vec<String>, Failure> {
+        match self.setting(|s| &s.admin) {
+            Some(Some(at)) => return Ok(vec![on_loopback(Some(reachable(at.ip())), at.port())]),
+            Some(None) => {
+                let text = "this machine's server has admin = \"off\": give it an address such as \
+                            \"127.0.0.1:7301\", or run this on another server";
+                return Err(Failure::config(text));
+            }
+            None => {}
+        }
+        let mut nodes = self.nodes()?.nodes;
+        let own = self.setting(|s| &s.node);
+        nodes.sort_by_key(|node| Some(node.node_id) != own);
+        let address = |node: &Node| Some(on_loopback(node.listen.parse().ok(), node.admin?));
+        let mut all: Vec<String> = nodes.iter().filter_map(address).collect();
+        all.dedup();
+        if all.is_empty() {
+            return Err(Failure::config(
+                "no server in nodes.conf has an admin port: add admin = 7301",
+            ));
+        }
+        Ok(all)
+    }
+}
+
+/// The settings that the installed server reads. `RUSTCHAT_NODES` chooses a cluster for one
+/// command, so it is none of them.
+pub(super) fn sources() -> Sources {
+    let mut sources = SettingArgs::default().sources();
+    sources.environment.retain(|(name, _)| name != NODES_VARIABLE);
+    sources
+}
+
+/// The `nodes.conf` that was given, else that of the environment, else the one in the current
+/// directory.
+pub(super) fn named_file(given: Option<&Path>) -> Option<PathBuf> {
+    // Not read by clap, for which a variable conflicts with arguments, and an empty one is wrong.
+    let variable = std::env::var_os(NODES_VARIABLE).filter(|file| !file.is_empty());
+    given_or_here(given.map(Path::to_path_buf).or_else(|| variable.map(PathBuf::from)))
+}
+
+/// The file given, else the `nodes.conf` in the current directory.
+pub(super) fn given_or_here(given: Option<PathBuf>) -> Option<PathBuf> {
+    given.or_else(|| Some(PathBuf::from("nodes.conf")).filter(|here| here.is_file()))
+}
+
+/// The address at which this machine reaches its own listener on `ip`.
+fn reachable(ip: IpAddr) -> IpAddr {
+    match ip {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
+        other => other,
+    }
+}
+
+/// A server takes admin commands on its own address if that is a loopback one, else on 127.0.0.1.
+fn on_loopback(ip: Option<IpAddr>, port: u16) -> String {
+    let ip = ip.filter(IpAddr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST.into());
+    SocketAddr::new(ip, port).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn machine(dir: &Path, settings: &str, named: Option<&str>) -> Result<Machine, Failure> {
+        for name in ["nodes.conf", "other.conf"] {
+            std::fs::write(dir.join(name), include_str!("../../nodes.conf")).unwrap();
+        }
+        let file = dir.join("rustchat.toml");
+        std::fs::write(&file, format!("nodes = \"nodes.conf\"\n{settings}")).unwrap();
+        let sources = Sources { file: Some(file), ..Sources::default() };
+        Machine::of(named.map(|name| dir.join(name)), &sources)
+    }
+
+    #[test]
+    fn the_installed_settings_apply_to_their_own_cluster_only() {
+        let dir = tempfile::tempdir().unwrap();
+        let settings = "node = 3\ndata = \"/srv/3\"\nkeys = \"/k\"\nadmin = \"10.0.0.3:9\"";
+        for named in [None, Some("./nodes.conf")] {
+            let own = machine(dir.path(), settings, named).unwrap();
+            assert_eq!(own.own_address().unwrap(), "127.0.0.1:7103");
+            assert_eq!(own.admin_addresses().unwrap(), ["127.0.0.1:9"]);
+            assert_eq!(own.keys(), Some("/k".into()));
+            assert_eq!(own.data(&own.nodes().unwrap(), 3).unwrap(), Path::new("/srv/3"));
+        }
+        let other = machine(dir.path(), settings, Some("other.conf")).unwrap();
+        assert_eq!(other.own_address().unwrap(), "127.0.0.1:7101");
+        assert_eq!(other.admin_addresses().unwrap().len(), 3);
+        assert_eq!(other.keys(), Some(dir.path().join("keys")));
+    }
+
+    #[test]
+    fn a_mistake_in_the_settings_stops_only_commands_on_the_data() {
+        let dir = tempfile::tempdir().unwrap();
+        let own = machine(dir.path(), "node = 2\ndate = \"/srv/2\"", None).unwrap();
+        assert_eq!(own.admin_addresses().unwrap()[0], "127.0.0.1:7302");
+        let why = own.store(&own.nodes().unwrap()).unwrap_err().to_string();
+        assert!(why.contains("rustchat.toml:3"), "{why}");
+        assert!(machine(dir.path(), "[", None).is_err(), "nothing says which cluster is meant");
+    }
+}
