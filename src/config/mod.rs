@@ -11,15 +11,16 @@ pub(crate) mod units;
 mod nodes;
 mod toml_table;
 
+pub(crate) use nodes::parse;
 use std::net::IpAddr;
 use std::path::Path;
 
 /// Default TCP port for clients.
 pub const SINGLE_CLIENT_PORT: u16 = 7101;
 /// Default TCP port for the other servers.
-const SINGLE_PEER_PORT: u16 = 7201;
+pub(crate) const SINGLE_PEER_PORT: u16 = 7201;
 /// Default HTTP port for probes and metrics.
-const SINGLE_ADMIN_PORT: u16 = 7301;
+pub(crate) const SINGLE_ADMIN_PORT: u16 = 7301;
 /// Default UDP port for discovery.
 pub const DISCOVERY_PORT: u16 = 7100;
 /// Name of a single-server cluster that was started without `nodes.conf`.

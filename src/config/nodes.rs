@@ -12,7 +12,7 @@ const NODE_KEYS: [&str; 7] = ["id", "host", "listen", "public", "client", "peer"
 const MAX_NAME: usize = 32;
 
 /// Parses the text of a `nodes.conf`. Errors name the file as `file`, and all of them are returned.
-pub(super) fn parse(file: &str, text: &str) -> Result<Nodes, Vec<ConfigError>> {
+pub(crate) fn parse(file: &str, text: &str) -> Result<Nodes, Vec<ConfigError>> {
     let source = Source { file, text };
     let root = source.parse().map_err(|why| vec![why])?;
     let root = Table { source, title: "nodes.conf", entries: root.get_ref(), at: 0 };

@@ -1,0 +1,45 @@
+//! The invitations with which a cluster is founded. Their file lies beside each server's key and
+//! has one line for each: the hash of its code, and when it expires.
+
+use crate::chat::command::Command;
+use crate::chat::write::{Invitation, Registration};
+use crate::cli::outcome::Failure;
+use crate::limits;
+use crate::wire::invitation;
+use std::path::Path;
+
+pub(super) const FILE: &str = "first-invitations";
+pub(super) const VALID_DAYS: u64 = 7;
+
+pub(super) fn text(codes: &[String], now_ms: u64) -> String {
+    let expires_at_ms = now_ms + VALID_DAYS * 86_400_000;
+    let hash = |code: &str| blake3::Hash::from_bytes(invitation::hash(code));
+    codes.iter().map(|code| format!("{} {expires_at_ms}\n", hash(code))).collect()
+}
+
+/// The commands that follow the founding of the cluster; none without the file.
+///
+/// # Errors
+/// The file cannot be used. To ignore it would leave registration open.
+pub(in crate::cli) fn commands(keys: &Path) -> Result<Vec<Command>, Failure> {
+    let file = keys.join(FILE);
+    let wrong = |why: &dyn std::fmt::Display| {
+        let advice = "take it from this server's archive again, or remove it";
+        Failure::config(format!("{}: {why}; {advice}", file.display()))
+    };
+    let text = match std::fs::read_to_string(&file) {
+        Err(_) if !file.exists() => return Ok(Vec::new()),
+        read => read.map_err(|why| wrong(&why))?,
+    };
+    let mut commands = vec![Command::SetRegistration(Registration::Invite)];
+    for line in text.lines().take(limits::INVITATIONS) {
+        commands.push(Command::Invite(parse(line).ok_or_else(|| wrong(&"the file is damaged"))?));
+    }
+    Ok(commands)
+}
+
+fn parse(line: &str) -> Option<Invitation> {
+    let (hash, expires) = line.split_once(' ')?;
+    let code_hash = *blake3::Hash::from_hex(hash).ok()?.as_bytes();
+    Some(Invitation { code_hash, expires_at_ms: expires.parse().ok()?, used: false })
+}

@@ -1,0 +1,175 @@
+//! The description of a new cluster, from options and questions, and its configuration files.
+
+use super::{NODES, SetupArgs};
+use crate::chat::ids::ClusterId;
+use crate::chat::text::printable;
+use crate::cli::outcome::Failure;
+use crate::config::{self, ConfigError, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
+use crate::limits;
+use std::io::{self, IsTerminal, Write};
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+const DEFAULT_NAME: &str = "chat";
+const DEFAULT_INVITATIONS: usize = 10;
+
+pub(super) struct Plan {
+    pub cluster: String,
+    /// The servers' hosts, for the node IDs from 1 on.
+    pub hosts: Vec<String>,
+    pub invitations: usize,
+    pub out: PathBuf,
+    data: PathBuf,
+    discovery: u16,
+}
+
+impl Plan {
+    /// Asks on the terminal for what the options leave open.
+    pub(super) fn of(args: &SetupArgs) -> Result<Self, Failure> {
+        let asks = args.cluster.is_none() || args.hosts.is_empty();
+        if asks && !io::stdin().is_terminal() {
+            return Err(Failure::usage(
+                "there is no terminal to ask on: add --cluster NAME --hosts HOST,HOST,HOST",
+            ));
+        }
+        if !args.data.is_absolute() {
+            return Err(Failure::usage("--data is a directory on the servers: begin it with /"));
+        }
+        let wrong = |flag: &str, why: String| Failure::usage(format!("{flag}: {why}"));
+        let cluster = match &args.cluster {
+            Some(given) => name(given).map_err(|why| wrong("--cluster", why))?,
+            None => ask("Name of the cluster", DEFAULT_NAME, name)?,
+        };
+        let hosts = match args.hosts.as_slice() {
+            [] => ask("Addresses or host names of the servers (3 survive one failure)", "", hosts)?,
+            given => hosts(&given.join(",")).map_err(|why| wrong("--hosts", why))?,
+        };
+        let question = "Number of invitations (0: anybody may register)";
+        let invitations = match args.invitations {
+            None if asks => ask(question, &DEFAULT_INVITATIONS.to_string(), invitations)?,
+            given => given.unwrap_or(DEFAULT_INVITATIONS),
+        };
+        let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
+        let (data, discovery) = (args.data.clone(), args.discovery);
+        Ok(Self { cluster, hosts, invitations, out, data, discovery })
+    }
+
+    pub(super) fn nodes_conf(&self, id: ClusterId) -> String {
+        format!(
+            "# The servers of the cluster: the same file on every one of them.\n\
+             cluster = {}\ncluster_id = \"{id}\"\ndiscovery = {}\n{}",
+            quoted(&self.cluster),
+            self.discovery,
+            node_tables(&self.hosts)
+        )
+    }
+
+    /// The commented example, with this server's values.
+    pub(super) fn settings(&self, node_id: u32) -> String {
+        let data = self.data.join(&self.cluster).join(node_id.to_string());
+        let line = |line: &str| match line.split_once(" = ") {
+            Some(("# node", _)) => format!("node = {node_id}\n"),
+            Some(("# data", _)) => format!("data = {}\n", quoted(&data.to_string_lossy())),
+            _ => format!("{line}\n"),
+        };
+        include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
+    }
+}
+
+fn quoted(text: &str) -> toml::Value {
+    toml::Value::String(text.to_owned())
+}
+
+fn is_loopback(host: &str) -> bool {
+    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+fn node_tables(hosts: &[String]) -> String {
+    let mut text = String::new();
+    for (at, host) in hosts.iter().enumerate() {
+        text += &format!("\n[[node]]\nid = {}\nhost = {}\n", at + 1, quoted(host));
+        // On its own machine, a host name often stands for a loopback address.
+        if host.parse::<IpAddr>().is_err() && !is_loopback(host) {
+            text += "listen = \"0.0.0.0\"\n";
+        }
+        // Servers that share a host get the next ports.
+        let before = hosts.iter().take(at).filter(|other| *other == host).count();
+        let [client, peer, admin] = [SINGLE_CLIENT_PORT, SINGLE_PEER_PORT, SINGLE_ADMIN_PORT]
+            .map(|port| usize::from(port) + before);
+        text += &format!("client = {client}\npeer = {peer}\nadmin = {admin}\n");
+    }
+    text
+}
+
+/// Checks the values with the parser that the servers use.
+fn check(cluster: &str, hosts: &[String]) -> Result<(), String> {
+    let text = format!("cluster = {}\n{}", quoted(cluster), node_tables(hosts));
+    match config::parse(NODES, &text).err().and_then(|all| all.into_iter().next()) {
+        None => Ok(()),
+        Some(ConfigError::Line { text, .. }) => Err(text),
+        Some(other) => Err(other.to_string()),
+    }
+}
+
+fn name(text: &str) -> Result<String, String> {
+    check(text, &["localhost".to_owned()]).map(|()| text.to_owned())
+}
+
+fn hosts(text: &str) -> Result<Vec<String>, String> {
+    let all = text.split([',', ' ', '\t']).filter(|host| !host.is_empty());
+    let all: Vec<String> = all.map(str::to_owned).collect();
+    if all.is_empty() {
+        return Err("name at least one server, such as 10.0.0.1, 10.0.0.2, 10.0.0.3".to_owned());
+    }
+    check(DEFAULT_NAME, &all)?;
+    match all.iter().find(|host| is_loopback(host)) {
+        Some(local) if !all.iter().all(|host| is_loopback(host)) => {
+            Err(format!("the other servers cannot reach {local}: write its address on the network"))
+        }
+        _ => Ok(all),
+    }
+}
+
+pub(super) fn invitations(text: &str) -> Result<usize, String> {
+    let count = text.parse().ok().filter(|count| *count <= limits::INVITATIONS);
+    count.ok_or_else(|| format!("write a number from 0 to {}", limits::INVITATIONS))
+}
+
+/// Repeats the question until the answer is valid.
+fn ask<T>(
+    question: &str,
+    default: &str,
+    parse: fn(&str) -> Result<T, String>,
+) -> Result<T, Failure> {
+    let mut err = io::stderr().lock();
+    let hint = if default.is_empty() { String::new() } else { format!(" [{default}]") };
+    loop {
+        write!(err, "{question}{hint}: ")?;
+        let mut line = String::new();
+        if io::stdin().read_line(&mut line)? == 0 {
+            return Err(Failure::usage("no answer: nothing was written"));
+        }
+        match parse(Some(line.trim()).filter(|line| !line.is_empty()).unwrap_or(default)) {
+            Ok(answer) => return Ok(answer),
+            Err(why) => writeln!(err, "  {}", printable(&why))?,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hosts_are_checked_and_shared_ones_get_other_ports() {
+        for bad in
+            ["", ",", "10.0.0.1:7101", "0.0.0.0", "a\"b", "127.0.0.1,10.0.0.2", &"a,".repeat(10)]
+        {
+            assert!(hosts(bad).is_err(), "{bad}");
+        }
+        let tables = node_tables(&hosts("a.example, 10.0.0.2 10.0.0.2").unwrap());
+        let nodes = config::parse(NODES, &format!("cluster = \"x\"\n{tables}")).unwrap().nodes;
+        let found: Vec<_> = nodes.iter().map(|node| (node.listen.as_str(), node.client)).collect();
+        assert_eq!(found, [("0.0.0.0", 7101), ("10.0.0.2", 7101), ("10.0.0.2", 7102)]);
+    }
+}
