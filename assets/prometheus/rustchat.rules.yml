@@ -146,3 +146,52 @@ groups:
         annotations:
           summary: "the cluster {{ $labels.cluster }} sent {{ $labels.job }} what breaks a rule"
           action: "rustchat link list; ask its administrator, or rustchat link distrust"
+
+      - alert: RustchatBackupOld
+        expr: >
+          time() - max by (job)
+          (max_over_time(rustchat_backup_last_success_timestamp_seconds[26h])) > 26 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has had no verified backup for more than a day"
+          action: "systemctl status rustchat-backup; systemctl enable --now rustchat-backup.timer"
+
+      - alert: RustchatRetentionBehind
+        expr: rustchat_retention_lag_seconds > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} still has text that expired over an hour ago"
+          action: "read its log; check its disk or database"
+
+      - alert: RustchatHistoryOverLimit
+        expr: >
+          max by (job) (rustchat_history_bytes)
+          > 1.1 * max by (job) (rustchat_retention_max_bytes > 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "the history of {{ $labels.job }} stays above its limit"
+          action: "rustchat retention shows the limits"
+
+      - alert: RustchatQuotaNearlyUsed
+        expr: max by (job) (rustchat_quota_users_near_limit) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "users of {{ $labels.job }} have nearly used up their quota"
+          action: "rustchat quota shows who"
+
+      - alert: RustchatDiverged
+        expr: rustchat_state_diverged == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has other data than the other servers"
+          action: "rustchat verify says in what; drain it, then replace its data"
+
+      - alert: RustchatPoisonEntry
+        expr: rustchat_raft_poison_entry == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has stopped at a log entry that it cannot apply"
+          action: "rustchat status names the entry; install a version that can apply it"

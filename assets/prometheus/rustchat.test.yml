@@ -316,3 +316,106 @@ tests:
       exp_annotations:
         summary: the cluster east sent rustchat what breaks a rule
         action: rustchat link list; ask its administrator, or rustchat link distrust
+- interval: 1m
+  input_series:
+  - series: rustchat_backup_last_success_timestamp_seconds{job="rustchat",instance="n1"}
+    values: -90000x10 -999999x130   # 25 hours ago; forgotten at a restart
+  - series: rustchat_backup_last_success_timestamp_seconds{job="rustchat",instance="n2"}
+    values: -999999x140
+  alert_rule_test:
+  - eval_time: 1h50m
+    alertname: RustchatBackupOld
+  - eval_time: 2h10m
+    alertname: RustchatBackupOld
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "rustchat has had no verified backup for more than a day"
+        action: "systemctl status rustchat-backup; systemctl enable --now rustchat-backup.timer"
+- interval: 1m
+  input_series:
+  - series: rustchat_retention_lag_seconds{job="rustchat",instance="n1"}
+    values: 0+60x70
+  alert_rule_test:
+  - eval_time: 59m
+    alertname: RustchatRetentionBehind
+  - eval_time: 62m
+    alertname: RustchatRetentionBehind
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: "n1 still has text that expired over an hour ago"
+        action: "read its log; check its disk or database"
+- interval: 1m
+  input_series:
+  - series: rustchat_history_bytes{job="rustchat",instance="n1"}
+    values: 2000x60
+  - series: rustchat_retention_max_bytes{job="rustchat",instance="n1"}
+    values: 0x20 1000x40
+  alert_rule_test:
+  - eval_time: 30m
+    alertname: RustchatHistoryOverLimit
+  - eval_time: 40m
+    alertname: RustchatHistoryOverLimit
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "the history of rustchat stays above its limit"
+        action: "rustchat retention shows the limits"
+- interval: 1m
+  input_series:
+  - series: rustchat_quota_users_near_limit{job="rustchat",instance="n1"}
+    values: 0x20 1x40
+  alert_rule_test:
+  - eval_time: 30m
+    alertname: RustchatQuotaNearlyUsed
+  - eval_time: 40m
+    alertname: RustchatQuotaNearlyUsed
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "users of rustchat have nearly used up their quota"
+        action: "rustchat quota shows who"
+- interval: 30s
+  input_series:
+  - series: rustchat_state_diverged{job="rustchat",instance="n1"}
+    values: 0x10 1x10
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatDiverged
+  - eval_time: 6m
+    alertname: RustchatDiverged
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: critical
+      exp_annotations:
+        summary: n1 has other data than the other servers
+        action: rustchat verify says in what; drain it, then replace its data
+- interval: 30s
+  input_series:
+  - series: rustchat_raft_poison_entry{job="rustchat",instance="n1"}
+    values: 0x10 1x10
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatPoisonEntry
+  - eval_time: 6m
+    alertname: RustchatPoisonEntry
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: critical
+      exp_annotations:
+        summary: n1 has stopped at a log entry that it cannot apply
+        action: rustchat status names the entry; install a version that can apply it

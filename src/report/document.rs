@@ -1,10 +1,10 @@
 //! The report as a JSON document: sorted keys, IDs as strings, times in seconds, `null` for unknown
 //! values. Adding keys is compatible; any other change raises `schema`.
 
-use super::NodeReport;
 use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
+use super::{NodeReport, space, summary};
 use crate::chat::ids::ClusterId;
 use crate::wire::code::Role;
 use crate::wire::statement::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -32,15 +32,21 @@ pub(crate) fn document(
     // The node that has seen the most leader changes, and then the one that runs longest, knows the
     // history best.
     let history = statuses().max_by_key(|s| (s.elections.changes, s.uptime_ms));
+    let newest = summary::newest(rows);
     json!({
         "at": time(now_ms),
         "cluster": {
+            "copy": named.map(|s| s.is_copy),
             "generation": named.map(|s| s.generation),
             "id": named.filter(|s| s.cluster != ClusterId::default()).map(|s| s.cluster.to_string()),
             "name": named.map(|s| s.cluster_name.clone()),
         },
         "elections": history.map(|s| elections(&s.elections, judgement)),
         "from": from.map(node_id),
+        "last_backup": summary::last_backup(rows).map(|(at_ms, from)| json!({
+            "at": time(at_ms),
+            "from": node_id(from),
+        })),
         "last_leader": history.and_then(|s| s.elections.last_leader.as_ref()).map(|last| json!({
             "cause": last.cause.as_str(),
             "id": node_id(last.seat),
@@ -61,7 +67,9 @@ pub(crate) fn document(
             "voters": judgement.voters,
         },
         "reasons": codes(&judgement.reasons),
+        "registration": newest.map(|s| &s.registration).filter(|word| !word.is_empty()),
         "schema": SCHEMA,
+        "space": newest.and_then(|s| s.space.as_ref()).map(space::document),
         "verdict": judgement.verdict.word(),
     })
 }

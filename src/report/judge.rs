@@ -12,7 +12,9 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SAID: [Reason; 10] = [
+const SAID: [Reason; 12] = [
+    Reason::Diverged,
+    Reason::PoisonEntry,
     Reason::ApplyBacklog,
     Reason::ClockSkew,
     Reason::DiskFull,
@@ -32,7 +34,7 @@ const LAG: u64 = 1000;
 /// none. Three times the longest election timeout.
 const ELECTING: Duration = Duration::from_millis(4500);
 /// Tolerated difference between clocks, in milliseconds.
-const SKEW_MS: i64 = 1000;
+pub(crate) const SKEW_MS: i64 = 1000;
 /// Certificates that expire within this time, in milliseconds, are reported: 30 days.
 const EXPIRING_MS: u64 = 30 * 24 * 3600 * 1000;
 /// This many leader changes within 15 minutes are too many. A rolling restart of three nodes causes

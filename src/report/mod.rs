@@ -1,6 +1,7 @@
 //! Derives a report from the status of each node: a verdict on the cluster, the reasons for it, and
 //! a JSON document. Does no I/O; shared by `status`, `dash` and the health probes.
 
+pub(crate) mod audit;
 pub(crate) mod document;
 pub(crate) mod event_text;
 pub(crate) mod health;
@@ -8,9 +9,12 @@ pub(crate) mod judge;
 pub(crate) mod links;
 pub(crate) mod message_object;
 pub(crate) mod reason;
+pub(crate) mod space;
+mod summary;
 pub(crate) mod table;
 pub(crate) mod timeline;
 pub(crate) mod transcript;
+pub(crate) mod verification;
 
 #[cfg(test)]
 mod tests;

@@ -8,6 +8,8 @@ pub(crate) enum Reason {
     SplitView,
     /// Two nodes have different states at the same log index.
     Diverged,
+    /// The node has stopped at a committed log entry that it cannot apply.
+    PoisonEntry,
     /// Fewer voters answer than a majority.
     NoQuorum,
     /// There is no leader.
@@ -57,9 +59,10 @@ pub(crate) enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub(crate) const ALL: [Self; 24] = [
+    pub(crate) const ALL: [Self; 25] = [
         Self::SplitView,
         Self::Diverged,
+        Self::PoisonEntry,
         Self::NoQuorum,
         Self::NoLeader,
         Self::VoterDown,
@@ -90,6 +93,7 @@ impl Reason {
         match self {
             Self::SplitView => "split_view",
             Self::Diverged => "diverged",
+            Self::PoisonEntry => "poison_entry",
             Self::NoQuorum => "no_quorum",
             Self::NoLeader => "no_leader",
             Self::VoterDown => "voter_down",
@@ -120,7 +124,8 @@ impl Reason {
     pub(crate) const fn advice(self) -> &'static str {
         match self {
             Self::SplitView => "two servers lead in one term: stop one and report this bug",
-            Self::Diverged => "two servers differ at one log index: compare `store check --dump`",
+            Self::Diverged => "two servers differ at one log index: `rustchat verify` says in what",
+            Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
             Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
             Self::NoLeader => "new messages wait until a leader is elected",
             Self::VoterDown => "start it, or find out why it cannot be reached",

@@ -28,6 +28,9 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         text.push_str(line.trim_end());
     }
     text.push_str(&links(nodes));
+    for line in super::summary::lines(nodes) {
+        text += &format!("\n{line}");
+    }
     if waits_for_upgrade(nodes) {
         text += "\nupgrade: new features such as rooms begin once all servers are up and have the \
                  newest version";
@@ -63,6 +66,9 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
         Some(name) if !name.is_empty() => format!("{}: ", printable(name)),
         _ => String::new(),
     };
+    if nodes.iter().filter_map(NodeReport::fresh).any(|s| s.is_copy) {
+        text.insert_str(0, "RESTORED COPY of ");
+    }
     text.push_str(match judgement.verdict {
         Verdict::Healthy => "all is well",
         Verdict::Degraded => "degraded",

@@ -271,6 +271,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
     match reason {
         Reason::SplitView => vec![up(1, l), up(2, l), up(3, f)],
         Reason::Diverged => third(&|s| s.hash = Bytes::from_static(&[9])),
+        Reason::PoisonEntry => says("poison_entry"),
         Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
         Reason::NoLeader => third(&|s| s.leader = None),
         Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],

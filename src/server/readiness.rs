@@ -60,6 +60,16 @@ impl Readiness {
         let (reasons, texts): (_, Vec<_>) = found.into_iter().unzip();
         Self { ready, reasons, why: texts.join("; ") }
     }
+
+    /// Adds what is wrong with the server's data, before all other reasons.
+    #[must_use]
+    pub(super) fn with(mut self, finding: Option<(Reason, String)>) -> Self {
+        if let Some((reason, text)) = finding {
+            self.reasons.insert(0, reason);
+            self.why = if self.why.is_empty() { text } else { format!("{text}; {}", self.why) };
+        }
+        self
+    }
 }
 
 fn blockers(node: &NodeStatus, stops: Option<&StopReason>) -> Vec<(Reason, String)> {

@@ -5,6 +5,7 @@ use super::federation::status;
 use super::process;
 use super::readiness::Readiness;
 use crate::chat::state::FORMAT;
+use crate::chat::write::Registration;
 use crate::clock::now_ms;
 use crate::raft::TimingSummary;
 use crate::raft::types::{ElectionCounts, NodeEvent};
@@ -37,7 +38,8 @@ pub(super) fn statement(ctx: &ServerContext) -> Status {
     let node = ctx.status();
     let disk = ctx.store.disk();
     let syncs = ctx.node.syncs();
-    let standing = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs);
+    let standing = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs)
+        .with(ctx.setup.state.integrity().reason());
     let mark = ctx.store.checkpoint();
     let (cluster, generation) = ctx.setup.state.identity().unwrap_or_default();
     let (format, format_since_ms) = ctx.setup.state.read(|r| {
@@ -90,6 +92,10 @@ pub(super) fn statement(ctx: &ServerContext) -> Status {
         format,
         known_format: FORMAT,
         format_since_ms,
+        space: super::space::status(ctx),
+        registration: registration(ctx).to_owned(),
+        backup_at_ms: ctx.last_backup.at_ms(),
+        is_copy: super::backup::succession::is_copy(cluster),
     }
 }
 
@@ -119,6 +125,14 @@ pub(super) fn event(node_id: u32, e: &NodeEvent) -> Event {
         took_ms: e.took.map(ms),
         text: e.text.clone(),
         same_leader: e.same_leader,
+    }
+}
+
+fn registration(ctx: &ServerContext) -> &'static str {
+    match ctx.setup.state.read(|r| r.state.meta().registration) {
+        Registration::Open => "open",
+        Registration::Invite => "invite",
+        Registration::Closed => "closed",
     }
 }
 

@@ -86,6 +86,13 @@ pub struct Status {
     pub known_format: u32,
     /// When the format began, in milliseconds of UNIX time; 0 for the first one.
     pub format_since_ms: u64,
+    pub space: Option<super::space_status::SpaceStatus>,
+    /// Who may register: `open`, `invite` or `closed`; empty from versions that do not report it.
+    pub registration: String,
+    /// When the last verified backup was taken from it, in milliseconds of UNIX time.
+    pub backup_at_ms: Option<u64>,
+    /// Its cluster is a restored copy for inspection.
+    pub is_copy: bool,
 }
 
 /// Another cluster as one server sees it. Most of this is in the log, but only the leader has a

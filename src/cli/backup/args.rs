@@ -1,5 +1,6 @@
 //! Arguments of `rustchat backup`.
 
+use crate::cli::operate::args::OperatorArgs;
 use crate::cli::place::PlaceArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
@@ -55,7 +56,7 @@ pub struct CreateArgs {
     #[arg(long, value_name = "HOST:PORT")]
     pub node: Vec<String>,
     /// File that lists the servers; the first that answers is asked [env: RUSTCHAT_NODES] [default:
-    /// ./nodes.conf]
+    /// ./nodes.conf, else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
     /// Data directory of a stopped server
@@ -65,9 +66,18 @@ pub struct CreateArgs {
     #[arg(long, value_name = "STORE")]
     pub store: Option<String>,
     /// File to write, which must not exist
-    #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
-    /// Back up what the server has even if no majority can confirm that it is up to date
+    #[arg(long, value_name = "FILE", required_unless_present = "dir")]
+    pub out: Option<PathBuf>,
+    /// Directory for a file that is named by cluster and time
+    #[arg(long, value_name = "DIR", conflicts_with = "out")]
+    pub dir: Option<PathBuf>,
+    /// After a verified backup, delete all but this many of the cluster's backups in --dir
+    #[arg(long, value_name = "N", conflicts_with = "out")]
+    pub keep: Option<std::num::NonZeroUsize>,
+    /// Back up what the server has even if no majority can confirm that it is up to date, or if a
+    /// stopped server cannot apply the rest of its log
     #[arg(long)]
     pub stale_ok: bool,
+    #[command(flatten)]
+    pub operator: OperatorArgs,
 }

@@ -3,26 +3,36 @@
 
 use super::args::CreateArgs;
 use super::target::BackupFile;
-use super::{fetch, print_line, summary, verify};
-use crate::cli::connect::nodes_file;
+use super::{fetch, print_line, rotation, summary, verify, warn};
+use crate::cli::archive::failed;
+use crate::cli::operate::args::AdminArgs;
+use crate::cli::operate::{Endpoint, endpoints, http};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::owner::KeepOwner;
 use crate::cli::place::{self, refused};
 use crate::cli::wait_for;
-use crate::config;
-use crate::server::backup::of_stopped;
+use crate::server::backup::{of_stopped, up_to_poison};
 use crate::store::check::{self, DataLocation};
 use crate::store::{Store, embedded, mongo};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 pub(super) fn run(args: &CreateArgs) -> Outcome {
-    let mut target = BackupFile::new(&args.out)?;
+    let dir = args.dir.clone().unwrap_or_default();
+    DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(|why| failed(&dir, &why))?;
+    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&dir.join(rotation::UNNAMED)))?;
+    let mut server = None;
     let end = if args.data.is_some() || args.store.is_some() {
         let (place, node_id) = stopped(args)?;
-        wait_for(from_stopped(&place, node_id, &mut target))?
+        let _owner = KeepOwner::of_data(&place);
+        wait_for(from_stopped(&place, node_id, args.stale_ok, &mut target))?
     } else {
-        wait_for(from_running(args, &mut target))?
+        wait_for(async {
+            server = from_running(args, &mut target).await?;
+            Ok(if server.is_some() { End::Done } else { End::NoAnswer })
+        })?
     };
     if end != End::Done {
         return Ok(end);
@@ -34,8 +44,34 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         // damaged.
         if sent { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
-    target.keep()?;
-    print_line(&format!("{}: ok, {}", args.out.display(), summary(&checked)))
+    let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
+    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now()));
+    let file = args.out.clone().unwrap_or_else(named);
+    target.keep(&file)?;
+    print_line(&format!("{}: ok, {}", file.display(), summary(&checked)))?;
+    // A stale backup may lack any number of messages, so it does not silence the alert.
+    if let Some(server) = server.filter(|_| !checked.head.stale) {
+        wait_for(confirm(&server))?;
+    }
+    if let Some(keep) = args.keep {
+        for old in rotation::prune(&dir, &prefix, &file, keep.get())? {
+            print_line(&format!("{}: deleted", old.display()))?;
+        }
+    }
+    Ok(End::Done)
+}
+
+/// Tells the server that its backup is verified and stored. The backup is good even if this fails.
+async fn confirm(server: &Endpoint) -> Outcome {
+    let why = match http::ask(server, "/v1/backup", Some(&serde_json::json!({}))).await {
+        Ok(answer) if answer["result"] == "done" => return Ok(End::Done),
+        Ok(answer) => answer["text"].to_string(),
+        // A server of 0.1.0.
+        Err(http::Error::Refused(_)) => return Ok(End::Done),
+        Err(why) => why.to_string(),
+    };
+    warn(&format!("{server} has not noted the time of this backup: {why}"));
+    Ok(End::Done)
 }
 
 /// Finds a stopped server's data and node ID.
@@ -56,7 +92,12 @@ fn stopped(args: &CreateArgs) -> Result<(DataLocation, u32), Failure> {
     }
 }
 
-async fn from_stopped(place: &DataLocation, node_id: u32, target: &mut BackupFile) -> Outcome {
+async fn from_stopped(
+    place: &DataLocation,
+    node_id: u32,
+    stale_ok: bool,
+    target: &mut BackupFile,
+) -> Outcome {
     let store: Arc<dyn Store> = match place {
         DataLocation::Directory(dir) => {
             let dir = dir.clone();
@@ -68,27 +109,36 @@ async fn from_stopped(place: &DataLocation, node_id: u32, target: &mut BackupFil
             mongo::open(&place).await.map_err(refused)?
         }
     };
-    let written = write(Arc::clone(&store), target).await;
+    let written = write(Arc::clone(&store), stale_ok, target).await;
     let closed = store.close().await;
     written?;
     closed?;
     Ok(End::Done)
 }
 
-async fn write(store: Arc<dyn Store>, target: &mut BackupFile) -> Result<(), Failure> {
-    let mut source = of_stopped(store).await?;
+async fn write(
+    store: Arc<dyn Store>,
+    stale_ok: bool,
+    target: &mut BackupFile,
+) -> Result<(), Failure> {
+    let mut source = if stale_ok { up_to_poison(store).await? } else { of_stopped(store).await? };
     while let Some(bytes) = source.next().await? {
         target.write(&bytes)?;
     }
     Ok(())
 }
 
-async fn from_running(args: &CreateArgs, target: &mut BackupFile) -> Outcome {
-    let addresses = addresses(args)?;
+/// Returns the server that sent the backup; `None` if none answers.
+async fn from_running(
+    args: &CreateArgs,
+    target: &mut BackupFile,
+) -> Result<Option<Endpoint>, Failure> {
+    let (admin, nodes) = (args.node.clone(), args.nodes.clone());
+    let addresses = endpoints(&AdminArgs { admin, nodes, operator: args.operator.clone() }).await?;
     let mut unavailable = None;
     for address in &addresses {
         match fetch::fetch(address, args.stale_ok, target).await {
-            Ok(true) => return Ok(End::Done),
+            Ok(true) => return Ok(Some(address.clone())),
             Ok(false) => {}
             // This server is cut off or waits for its database; another one may be fine.
             Err(why) if why.kind == Kind::Unavailable => unavailable = Some(why),
@@ -100,37 +150,8 @@ async fn from_running(args: &CreateArgs, target: &mut BackupFile) -> Outcome {
     }
     let text = format!(
         "no server answers at {}: run this on a machine with a server",
-        addresses.join(", ")
+        addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     );
-    // Ignored: if standard error is closed, there is nowhere left to report to.
-    drop(std::io::Write::write_fmt(
-        &mut std::io::stderr().lock(),
-        format_args!("rustchat: {text}\n"),
-    ));
-    Ok(End::NoAnswer)
-}
-
-/// The admin addresses to ask.
-fn addresses(args: &CreateArgs) -> Result<Vec<String>, Failure> {
-    if !args.node.is_empty() {
-        return Ok(args.node.clone());
-    }
-    let nodes = match nodes_file(args.nodes.as_deref()) {
-        Some(file) => config::read(&file)?,
-        None => config::single(),
-    };
-    // The same address as in `serve`: the server's own if it is a loopback one.
-    let ip = |node: &config::Node| {
-        let own = node.listen.parse::<IpAddr>().ok().filter(IpAddr::is_loopback);
-        own.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST))
-    };
-    let admin = |node: &config::Node| Some(SocketAddr::new(ip(node), node.admin?).to_string());
-    let mut all: Vec<_> = nodes.nodes.iter().filter_map(admin).collect();
-    all.dedup();
-    if all.is_empty() {
-        let text = "no server in nodes.conf has an admin port; name one with --node HOST:PORT, \
-                    or a stopped server's data with --data or --store";
-        return Err(Failure::config(text));
-    }
-    Ok(all)
+    warn(&text);
+    Ok(None)
 }

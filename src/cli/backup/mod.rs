@@ -5,6 +5,7 @@ pub(super) mod args;
 mod create;
 mod fetch;
 mod restore;
+mod rotation;
 mod target;
 
 use super::outcome::{End, Failure, Kind, Outcome};
@@ -75,6 +76,10 @@ impl From<BackupError> for Failure {
 fn print_line(line: &str) -> Outcome {
     writeln!(output(), "{}", printable(line))?;
     Ok(End::Done)
+}
+
+fn warn(text: &str) {
+    drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
 }
 
 fn summary(checked: &Checked) -> String {

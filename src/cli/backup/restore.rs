@@ -1,21 +1,19 @@
 //! `rustchat backup restore`: verifies a backup and starts a new cluster from it, without
 //! overwriting any data.
 
-use super::{open, print_line, summary, verify};
-use crate::chat::text::printable;
-use crate::cli::connect::nodes_file;
-use crate::cli::effective::keys_beside;
+use super::{open, print_line, summary, verify, warn};
+use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::owner::KeepOwner;
 use crate::cli::place::{PlaceArgs, refused};
 use crate::cli::wait_for;
-use crate::config::{self, StoreUrl, own_node};
+use crate::config::StoreUrl;
 use crate::raft::NodeConfig;
 use crate::server::backup::{self, NewCluster, succession};
 use crate::store::check::DataLocation;
 use crate::store::{Store, StoreError, embedded, mongo};
 use crate::tls::{KeysError, authority_of};
 use crate::wire::message::ServerAddress;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
@@ -33,6 +31,7 @@ pub(super) struct RestoreOptions {
 pub(super) fn run(file: &Path, args: &PlaceArgs, how: &RestoreOptions) -> Outcome {
     let checked = verify(file)?;
     let RestoreTarget { place, new, names_another, keys } = target(args, how)?;
+    let _owner = KeepOwner::of_data(&place);
     let mut moved = None;
     wait_for(async {
         let store = empty(&place, new.own.node_id, how.move_aside, &mut moved).await?;
@@ -72,10 +71,6 @@ pub(super) fn run(file: &Path, args: &PlaceArgs, how: &RestoreOptions) -> Outcom
     print_line("to replace the old cluster with it: restore again with --successor")
 }
 
-fn warn(text: &str) {
-    drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
-}
-
 /// Where to restore to, and the identity of the new cluster.
 struct RestoreTarget {
     place: DataLocation,
@@ -87,12 +82,9 @@ struct RestoreTarget {
 }
 
 fn target(args: &PlaceArgs, how: &RestoreOptions) -> Result<RestoreTarget, Failure> {
-    let file = nodes_file(args.nodes.as_deref());
-    let nodes = match &file {
-        Some(file) => config::read(file)?,
-        None => config::single(),
-    };
-    let own = own_node::find(&nodes, args.node, &own_node::System)?;
+    let machine = Machine::find(args.nodes.as_deref())?;
+    let nodes = machine.nodes()?;
+    let own = machine.own(&nodes, args.node)?;
     let place = match (&args.data, args.store.as_deref().map(StoreUrl::parse)) {
         (Some(dir), _) => DataLocation::Directory(dir.clone()),
         (None, None | Some(Ok(_))) => args.find()?,
@@ -117,7 +109,7 @@ fn target(args: &PlaceArgs, how: &RestoreOptions) -> Result<RestoreTarget, Failu
         dir => dir,
     };
     // Without a nodes.conf, the server creates its own keys.
-    let keys = file.map(|file| keys_beside(&file));
+    let keys = machine.keys();
     let keys = keys.filter(|dir| matches!(authority_of(dir), Err(KeysError::Missing(_))));
     Ok(RestoreTarget { place, new, names_another: nodes.cluster_id.is_some(), keys })
 }

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 
 /// A temporary file beside the final one.
 pub(super) struct BackupFile {
-    to: PathBuf,
     part: PathBuf,
     file: File,
     kept: bool,
@@ -25,7 +24,7 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, why))?;
-        Ok(Self { to: to.to_owned(), part, file, kept: false })
+        Ok(Self { part, file, kept: false })
     }
 
     /// Path of the temporary file.
@@ -43,21 +42,21 @@ impl BackupFile {
     }
 
     /// Gives the file its final name and syncs the directory. Fails if that name is taken by now.
-    pub(super) fn keep(mut self) -> Result<(), Failure> {
+    pub(super) fn keep(mut self, to: &Path) -> Result<(), Failure> {
         // Unlike a rename, a hard link never overwrites a file that was created meanwhile.
-        match fs::hard_link(&self.part, &self.to) {
+        match fs::hard_link(&self.part, to) {
             Ok(()) => {}
             Err(why) if why.kind() == io::ErrorKind::AlreadyExists => {
-                return Err(Failure::text(Kind::Refused, is_there(&self.to)));
+                return Err(Failure::text(Kind::Refused, is_there(to)));
             }
             // The file system may not support hard links.
             Err(_) => {
-                refuse_to_overwrite(&self.to)?;
-                fs::rename(&self.part, &self.to).map_err(|why| failed(&self.to, why))?;
+                refuse_to_overwrite(to)?;
+                fs::rename(&self.part, to).map_err(|why| failed(to, why))?;
                 self.kept = true;
             }
         }
-        let parent = self.to.parent().filter(|parent| !parent.as_os_str().is_empty());
+        let parent = to.parent().filter(|parent| !parent.as_os_str().is_empty());
         let parent = parent.unwrap_or_else(|| Path::new("."));
         File::open(parent).and_then(|dir| dir.sync_all()).map_err(|why| failed(parent, why))
     }

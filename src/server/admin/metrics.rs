@@ -35,7 +35,8 @@ pub(crate) fn install() -> Result<(), String> {
     let recorder = builder.build_recorder();
     let handle = recorder.handle();
     metrics::set_global_recorder(recorder).map_err(|error| error.to_string())?;
-    describe();
+    describe_gauges();
+    describe_counters_and_times();
     drop(HANDLE.set(handle));
     Ok(())
 }
@@ -61,6 +62,8 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
     if let Some(ctx) = state.node() {
         of_elections(&ctx.status());
         of_presence(&ctx.setup.presence);
+        let backup = seconds(ctx.last_backup.at_ms().unwrap_or(0));
+        gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
     }
     Some(in_seconds(&handle.render()))
 }
@@ -116,6 +119,9 @@ fn of_statement(s: &Status) {
         gauge!("rustchat_raft_role", "role" => role.code()).set(flag(s.role == role));
     }
     gauge!("rustchat_ready").set(flag(s.ready == Some(true)));
+    let has = |reason: Reason| flag(s.reasons.iter().any(|code| code == reason.code()));
+    gauge!("rustchat_state_diverged").set(has(Reason::Diverged));
+    gauge!("rustchat_raft_poison_entry").set(has(Reason::PoisonEntry));
     gauge!("rustchat_draining").set(flag(s.draining));
     gauge!("rustchat_raft_has_leader").set(flag(s.leader.is_some()));
     gauge!("rustchat_raft_is_leader").set(flag(s.role == Role::Leader));
@@ -131,6 +137,7 @@ fn of_statement(s: &Status) {
     gauge!("rustchat_raft_log_bytes").set(float(s.load.log_bytes));
     of_peers(s);
     of_links(s);
+    of_space(s);
     rise("rustchat_raft_leader_changes_seen_total", None, s.elections.changes);
     rise("rustchat_raft_elections_won_total", None, s.elections.won);
     rise("rustchat_raft_leaderless_seconds_total", None, s.elections.leaderless_total_ms);
@@ -153,6 +160,17 @@ fn of_statement(s: &Status) {
     gauge!("process_resident_memory_bytes").set(float(s.resident_bytes));
     gauge!("rustchat_clock_seconds").set(seconds(s.now_ms));
     gauge!("process_start_time_seconds").set(seconds(s.now_ms.saturating_sub(s.uptime_ms)));
+}
+
+fn of_space(s: &Status) {
+    let Some(space) = &s.space else { return };
+    gauge!("rustchat_history_bytes").set(float(space.bytes));
+    gauge!("rustchat_retention_max_bytes").set(float(space.max_bytes));
+    gauge!("rustchat_retention_max_age_seconds").set(float(space.max_age_s));
+    counter!("rustchat_retention_removed_messages_total").absolute(space.removed);
+    gauge!("rustchat_retention_lag_seconds").set(float(space.removal_lag_s));
+    gauge!("rustchat_quota_bytes").set(float(space.quota));
+    gauge!("rustchat_quota_users_near_limit").set(float(space.users_near_quota));
 }
 
 fn of_peers(s: &Status) {
@@ -223,7 +241,7 @@ fn of_presence(presence: &Presence) {
     }
 }
 
-fn describe() {
+fn describe_gauges() {
     let gauges = [
         ("rustchat_build_info", "Version and executable of this server"),
         ("rustchat_raft_role", "1 for the role that this server has"),
@@ -232,6 +250,8 @@ fn describe() {
             "When this server's certificate expires, in seconds of UNIX time",
         ),
         ("rustchat_ready", "Whether clients should be sent to this server"),
+        ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),
+        ("rustchat_raft_poison_entry", "Whether it has stopped at an entry that it cannot apply"),
         ("rustchat_draining", "Whether this server is drained"),
         ("rustchat_raft_has_leader", "Whether this server knows a leader"),
         ("rustchat_raft_is_leader", "Whether this server leads"),
@@ -256,6 +276,16 @@ fn describe() {
         ("rustchat_storage_fsync_pending_seconds", "How long the current sync has taken"),
         ("rustchat_storage_disk_free_bytes", "Free space on the data disk"),
         ("rustchat_storage_disk_total_bytes", "Size of the data disk"),
+        (
+            "rustchat_backup_last_success_timestamp_seconds",
+            "When the last verified backup was taken from this server, in UNIX time; 0: none known",
+        ),
+        ("rustchat_history_bytes", "Size of all messages, as retention counts it"),
+        ("rustchat_retention_max_bytes", "The cluster's limit for that size; 0: none"),
+        ("rustchat_retention_max_age_seconds", "How long the cluster keeps messages; 0: for ever"),
+        ("rustchat_retention_lag_seconds", "How long expired text has waited for removal here"),
+        ("rustchat_quota_bytes", "The default quota of a user; 0: none"),
+        ("rustchat_quota_users_near_limit", "Users who have nearly used up their quota"),
         ("rustchat_sessions", "Clients that are logged in here"),
         ("rustchat_clock_seconds", "This server's clock, in UNIX time"),
         ("process_resident_memory_bytes", "Resident memory"),
@@ -264,6 +294,9 @@ fn describe() {
     for (name, text) in gauges {
         metrics::describe_gauge!(name, text);
     }
+}
+
+fn describe_counters_and_times() {
     let counters = [
         ("rustchat_raft_leader_changes_seen_total", "Times that it saw a new leader"),
         ("rustchat_raft_elections_started_total", "Elections that it started, by cause"),
@@ -275,6 +308,7 @@ fn describe() {
         ("rustchat_messages_accepted_total", "Messages of its clients that were committed"),
         ("rustchat_messages_delivered_total", "Messages pushed to its clients"),
         ("rustchat_presence_bytes_total", "Bytes sent about who is online or writing, by receiver"),
+        ("rustchat_retention_removed_messages_total", "Messages that retention has removed"),
         ("process_cpu_seconds_total", "Processor time"),
     ];
     for (name, text) in counters {

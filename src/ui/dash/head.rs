@@ -50,7 +50,8 @@ fn title(model: &Model, width: usize) -> Line {
     let known = state.any().or_else(|| state.rows.iter().find_map(|r| r.status.as_deref()));
     let cluster = known.map_or_else(String::new, |s| {
         let id: String = s.cluster.to_string().chars().take(8).collect();
-        format!("  {}  id {id}  gen {}  {}", s.cluster_name, s.generation, s.store)
+        let copy = if s.is_copy { "RESTORED COPY of " } else { "" };
+        format!("  {copy}{}  id {id}  gen {}  {}", s.cluster_name, s.generation, s.store)
     });
     let flags = flags(model);
     let room = width.saturating_sub(cells::width(&flags) + 15);

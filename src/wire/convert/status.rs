@@ -53,6 +53,10 @@ impl From<&Status> for pb::Status {
             format: s.format,
             known_format: s.known_format,
             format_since_ms: s.format_since_ms,
+            space: s.space.map(Into::into),
+            registration: s.registration.clone(),
+            backup_at_ms: s.backup_at_ms,
+            is_copy: s.is_copy,
         }
     }
 }
@@ -105,6 +109,10 @@ impl TryFrom<pb::Status> for Status {
             format: s.format,
             known_format: s.known_format,
             format_since_ms: s.format_since_ms,
+            space: s.space.map(Into::into),
+            registration: s.registration,
+            backup_at_ms: s.backup_at_ms,
+            is_copy: s.is_copy,
         })
     }
 }

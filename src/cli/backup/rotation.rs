@@ -1,0 +1,83 @@
+//! Backups in a directory, named by cluster and time, of which only the newest are kept.
+
+use crate::cli::archive::failed;
+use crate::cli::outcome::Failure;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Sorts by time, and has no character that a file system or a shell minds.
+const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
+/// The name from which that of a temporary file is made, before the cluster is known.
+pub(super) const UNNAMED: &str = ".rustchat-backup";
+/// A temporary file that was not written for this long belongs to a process that was killed.
+const ABANDONED: Duration = Duration::from_secs(12 * 3600);
+
+/// The start of the names of a cluster's backups. With the ID in it, a new cluster of the same name
+/// never deletes the backups of a lost one.
+pub(super) fn prefix(name: &str, id: &str) -> String {
+    let text = format!("{name}-{id:.8}-");
+    text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
+}
+
+pub(super) fn name(prefix: &str, now: Timestamp) -> String {
+    format!("{prefix}{}.backup", now.strftime(TIME))
+}
+
+/// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back.
+pub(super) fn prune(
+    dir: &Path,
+    prefix: &str,
+    new: &Path,
+    keep: usize,
+) -> Result<Vec<PathBuf>, Failure> {
+    let (mut backups, mut abandoned) = (Vec::new(), Vec::new());
+    for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
+        let entry = entry.map_err(|why| failed(dir, &why))?;
+        let name = entry.file_name().display().to_string();
+        let time = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
+        let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+        if time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok()) && entry.path() != new {
+            backups.push(entry.path());
+        } else if name.starts_with(UNNAMED) && name.ends_with(".part") && age() > Some(ABANDONED) {
+            abandoned.push(entry.path());
+        }
+    }
+    backups.sort();
+    backups.truncate((backups.len() + 1).saturating_sub(keep));
+    backups.extend(abandoned);
+    for file in &backups {
+        fs::remove_file(file).map_err(|why| failed(file, &why))?;
+    }
+    Ok(backups)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_oldest_backups_of_the_same_cluster_are_deleted() {
+        let dir = tempfile::tempdir().unwrap();
+        let create = |name: &str| {
+            let path = dir.path().join(name);
+            fs::write(&path, "").unwrap();
+            path
+        };
+        let at =
+            |prefix: &str, second| create(&name(prefix, Timestamp::from_second(second).unwrap()));
+        let own = prefix("west", "0123456789abcdef");
+        let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));
+        at(&prefix("west", "fedcba9876543210"), 0);
+        create(&format!("{own}before-upgrade.backup"));
+        create(&format!("{UNNAMED}.1.part"));
+        let left = create(&format!("{UNNAMED}.2.part"));
+        fs::File::open(&left).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest, left]);
+        assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4);
+        assert!(new.exists());
+    }
+}
