@@ -71,20 +71,28 @@ fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
     tail.wait_for(2, SOON);
 }
 
-/// If every server is drained, one of them still serves clients. When it is drained again, it sends
-/// them away.
+/// The last server is not drained. If it fails, a drained one serves the clients, and sends them
+/// away when it is drained again.
 #[test]
 fn a_server_that_took_clients_while_drained_lets_them_go_the_next_time() {
-    let cluster = Cluster::start(3);
+    let mut cluster = Cluster::start(3);
     cluster.healthy();
     let bob = cluster.person("bob");
     bob.register();
-    let node_ids = cluster.node_ids().into_iter().map(|node_id| node_id.to_string());
-    let node_ids: Vec<String> = node_ids.collect();
+    let node_ids = ["1", "2"];
     node_ids.iter().for_each(|node_id| drop(cluster.done(&["drain", node_id])));
+    wait_until(SOON, "the last drain is refused", || {
+        let (_, said) = crate::harness::texts(&cluster.rustchat(&["drain", "3", "--dry-run"]));
+        said.contains("undrain one first").then_some(())
+    });
+    cluster.kill(3);
     let tail = bob.tail();
     let node_id = serving(&cluster).to_string();
     node_ids.iter().for_each(|node_id| drop(cluster.done(&["undrain", node_id])));
+    cluster.up(3);
+    wait_until(SOON, "server 3 is back", || {
+        (cluster.rustchat(&["drain", &node_id, "--dry-run"]).status.success()).then_some(())
+    });
     cluster.done(&["drain", &node_id, "--wait"]);
     assert_ne!(serving(&cluster).to_string(), node_id);
     tail.end();

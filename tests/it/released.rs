@@ -3,11 +3,13 @@
 //! `COMMIT/rustchat` and `COMMIT/data` for each release; `tests/all` sets it. Without it, the
 //! upgrade runs from the current program to itself, and no stored data are tested.
 
-use crate::harness::{Cluster, PROGRAM, Person, copy, ends, wait_until};
+use crate::harness::{Cluster, PROGRAM, Person, copy, ends, texts, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
+use rustchat::chat::state::FORMAT;
 use rustchat::wire::peer::MessageKind;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
@@ -15,7 +17,7 @@ const SOON: Duration = Duration::from_secs(20);
 const STORED: u64 = 304;
 
 /// Directories of releases, oldest first.
-fn releases() -> Vec<PathBuf> {
+pub(crate) fn releases() -> Vec<PathBuf> {
     let Some(dir) = std::env::var_os("RUSTCHAT_TEST_RELEASED") else {
         eprintln!("RUSTCHAT_TEST_RELEASED is not set: no released program or data is tried");
         return Vec::new();
@@ -34,6 +36,10 @@ fn replace(cluster: &mut Cluster, node_id: u32, binary: &Path) {
     assert!(cluster.node(node_id).ended(SOON).success(), "server {node_id} ends in order");
     cluster.node(node_id).runs_on(binary);
     cluster.up(node_id);
+    all_take_part(cluster);
+}
+
+fn all_take_part(cluster: &Cluster) {
     wait_until(SOON, "all servers take part again", || {
         let all = cluster.status();
         let serve = |node: &crate::harness::NodeStatus| node.json["ready"] == true;
@@ -66,15 +72,29 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
             texts.extend([one, two]);
         };
         write("before");
-        for node_id in [1, 2, 3] {
+        for node_id in [1, 2] {
             replace(&mut cluster, node_id, today);
             write(&format!("server {node_id} upgraded"));
         }
+        let is_older = old != today;
+        if is_older {
+            shows_both_versions(&cluster);
+        }
+        let backup = cluster.home().join("before.backup");
+        cluster.done(&["backup", "create", "--out", backup.to_str().unwrap()]);
         replace(&mut cluster, 2, &old);
         write("server 2 went back");
         replace(&mut cluster, 2, today);
         write("server 2 upgraded again");
+        replace(&mut cluster, 3, today);
+        shows_the_raised_format(&cluster);
+        write("all upgraded");
+        if is_older {
+            refuses_the_way_back(&mut cluster, &old);
+            write("server 2 could not go back");
+        }
         cluster.same_state();
+        let program = old;
         let (old, new): (Vec<_>, Vec<_>) =
             texts.into_iter().partition(|text| text.ends_with("old"));
         let heard = |said: Vec<crate::harness::Said>, from: &str| -> Vec<String> {
@@ -84,7 +104,54 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         old_tail.wait_for(new.len(), SOON);
         assert_eq!(heard(tail.end(), "alice"), old);
         assert_eq!(heard(old_tail.end(), "bob"), new);
+        goes_back_by_a_backup(&mut cluster, &program, &backup);
     }
+}
+
+fn shows_both_versions(cluster: &Cluster) {
+    let new = format!("on n3; {} (up to format {FORMAT}) on n1, n2", env!("CARGO_PKG_VERSION"));
+    wait_until(SOON, "status shows each server's version", || {
+        let (text, _) = texts(&cluster.rustchat(&["status"]));
+        (text.contains(&new) && text.contains("\nupgrade: ")).then_some(())
+    });
+}
+
+fn shows_the_raised_format(cluster: &Cluster) {
+    wait_until(SOON, "status shows the raised format, and when it began", || {
+        let all = cluster.status();
+        let since = all[0].json["format"]["since"].as_str()?;
+        let (text, _) = texts(&cluster.rustchat(&["status"]));
+        let everywhere = all.iter().all(|node| node.json["format"]["current"] == FORMAT);
+        (everywhere && text.contains(&format!("format: {FORMAT} since {since}"))).then_some(())
+    });
+}
+
+/// The old program ends on data of the new format, and leaves them usable.
+fn refuses_the_way_back(cluster: &mut Cluster, old: &Path) {
+    cluster.signal(2, "TERM");
+    cluster.node(2).ended(SOON);
+    cluster.node(2).runs_on(old);
+    cluster.up(2);
+    assert_eq!(cluster.node(2).ended(SOON).code(), Some(65));
+    let log = cluster.log(2);
+    let last = log.lines().last().unwrap();
+    assert!(last.contains("run the newer program"), "{last}");
+    cluster.node(2).runs_on(Path::new(PROGRAM));
+    cluster.up(2);
+    all_take_part(cluster);
+}
+
+/// The old program serves a backup from before the format was raised.
+fn goes_back_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
+    cluster.kill_all();
+    let mut restore = Command::new(old);
+    restore.env_clear().current_dir(cluster.home()).env("RUSTCHAT_CONFIG", "/dev/null");
+    restore.args(["backup", "restore", "--move-aside", "--node", "1", "--data"]);
+    let said = ends(&restore.arg(&cluster.node(1).data).arg(backup).output().unwrap(), 0);
+    assert!(said.contains("2 users"), "{said}");
+    cluster.node(1).runs_on(old);
+    cluster.up(1);
+    cluster.leader_among(&[1]);
 }
 
 /// A server closes a connection on which it gets an unknown kind of message.

@@ -1,5 +1,6 @@
 //! Servers that come back at another address.
 
+use super::rolling::Writer;
 use crate::harness::{Cluster, wait_until};
 use serde_json::Value;
 use std::path::Path;
@@ -7,19 +8,21 @@ use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
 
-/// Waits until all three servers vote, are connected, and have the addresses in this `nodes.conf`.
+/// Waits until all servers vote, are connected, and have the addresses in this `nodes.conf`.
 #[track_caller]
 fn until_complete(cluster: &Cluster, conf: &Path) {
+    let servers = cluster.node_ids().len();
     let status = || {
         let mut command = cluster.program();
         let output = command.args(["status", "--json", "--nodes"]).arg(conf).output().unwrap();
         let json: Value = serde_json::from_slice(&output.stdout).unwrap();
-        let all_vote = json["quorum"]["voters"] == 3 && json["quorum"]["live"] == 3;
+        let all_vote = json["quorum"]["voters"] == servers && json["quorum"]["live"] == servers;
         let all = json["nodes"].as_array().unwrap();
-        let hears_all = |node: &Value| node["peers"].as_array().is_some_and(|p| p.len() == 2);
+        let hears_all =
+            |node: &Value| node["peers"].as_array().is_some_and(|p| p.len() == servers - 1);
         (all_vote && json["leader"].is_object() && all.iter().all(hears_all)).then_some(())
     };
-    wait_until(SOON, "all three are connected and vote", status);
+    wait_until(SOON, "all are connected and vote", status);
 }
 
 #[test]
@@ -98,4 +101,63 @@ fn a_name_that_nobody_can_look_up_is_added_only_where_somebody_insists() {
     assert!(said.contains("--unresolved"), "{said}");
     cluster.done(&["member", "add", "4", "no.such.host.invalid", "--unresolved"]);
     assert!(cluster.done(&["member", "list"]).contains("no.such.host.invalid"));
+}
+
+#[test]
+fn the_leader_of_three_moves_under_load() {
+    let cluster = Cluster::start(3);
+    let (leader, host) = (cluster.healthy().seat, cluster.elsewhere(3));
+    let conf = cluster.conf_with(leader, host);
+    moves_under_load(cluster, leader, &conf, &[&host.to_string()]);
+}
+
+/// Server 3 dials two servers and is dialled by two. Only `localhost` is a name on every machine,
+/// so the server also gets ports that no other test has.
+#[test]
+fn one_of_five_moves_to_a_host_name_under_load() {
+    let cluster = Cluster::start(5);
+    cluster.healthy();
+    // Below the ports that the system gives to outgoing connections.
+    let is_free = |port: &u16| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok();
+    let mut ports = (rand::random_range(10_000..20_000)..20_100).filter(is_free);
+    let [client, peer] = [(); 2].map(|()| ports.next().unwrap().to_string());
+    let (old, conf) = (cluster.host(3), cluster.home().join("moved.conf"));
+    let text = std::fs::read_to_string(cluster.conf()).unwrap().replace(
+        &format!("\"{old}\"\nlisten = \"{old}\"\nclient = 7101\npeer = 7201\nadmin = 7301"),
+        &format!("\"localhost\"\nlisten = \"127.0.0.1\"\nclient = {client}\npeer = {peer}"),
+    );
+    std::fs::write(&conf, text).unwrap();
+    moves_under_load(cluster, 3, &conf, &["localhost", "--client", &client, "--peer", &peer]);
+}
+
+fn moves_under_load(mut cluster: Cluster, node_id: u32, conf: &Path, address: &[&str]) {
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    bob.register();
+    let (tail, writer) = (bob.tail(), Writer::start(&alice, "bob"));
+    writer.more(20);
+    let id = node_id.to_string();
+    let order = [&["member", "address", id.as_str()], address].concat();
+    wait_until(SOON, "the address is saved", || {
+        cluster.rustchat(&order).status.success().then_some(())
+    });
+    cluster.signal(node_id, "TERM");
+    cluster.node(node_id).ended(SOON);
+    writer.more(20);
+    cluster.node(node_id).reads(conf);
+    cluster.up(node_id);
+    until_complete(&cluster, conf);
+    let list: Value = serde_json::from_str(&cluster.done(&["member", "list", "--json"])).unwrap();
+    let moved = list["members"].as_array().unwrap().iter().find(|m| m["id"] == id).unwrap();
+    assert_eq!(moved["raft_id"], id, "it is the same member");
+    assert!(moved["addr"].as_str().unwrap().starts_with(address[0]), "{moved}");
+    // From here on, no message is acknowledged without the server that moved.
+    let all = cluster.node_ids();
+    for other in all.iter().filter(|other| **other != node_id).take(all.len() / 2) {
+        cluster.kill(*other);
+    }
+    writer.more(20);
+    let (sent, _) = writer.end();
+    tail.wait_for(sent.len(), SOON);
+    let got: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    assert_eq!(got, sent, "bob has every line once and in order");
 }

@@ -1,0 +1,42 @@
+//! Backups as the timer makes them.
+
+use super::Site;
+use crate::operators::get;
+use std::fs;
+
+fn last_success(site: &Site) -> f64 {
+    let (_, metrics) = get((site.place.host(1), 7301).into(), "/metrics").unwrap();
+    let name = "rustchat_backup_last_success_timestamp_seconds ";
+    metrics.lines().find_map(|line| line.strip_prefix(name)).unwrap().parse().unwrap()
+}
+
+#[test]
+fn the_newest_are_kept_and_only_verified_ones_count() {
+    let mut site = Site::of(1, "0");
+    site.start(&[1]);
+    site.run(1, 0, "backup create --stale-ok --out stale");
+    site.run(1, 64, "backup create --dir all --keep 0");
+    assert_eq!(last_success(&site), 0.0);
+    site.shows(1, "status", "last backup: none known");
+    let made = [(); 3].map(|()| site.run(1, 0, "backup create --dir all --keep 2"));
+    let made = made.map(|said| said.split_once(": ok").unwrap().0.to_owned());
+    let noted = last_success(&site);
+    assert!(noted > 0.0);
+
+    site.stop(1);
+    site.run(1, 3, "backup create --dir all --keep 1");
+    assert_eq!(made.each_ref().map(|file| site.path(file).exists()), [false, true, true]);
+    assert_eq!(fs::read_dir(site.path("all")).unwrap().count(), 2);
+    site.start(&[1]);
+    assert_eq!(last_success(&site), noted);
+    site.shows(1, "status", "from server 1");
+
+    site.stop(1);
+    site.run(1, 0, &format!("backup restore {} --move-aside", made[2]));
+    site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+    site.start(&[1]);
+    site.shows(1, "status", "RESTORED COPY of west");
+    site.shows(1, "dash --once", "RESTORED COPY of west");
+    site.run(1, 0, "backup create --dir all --keep 1");
+    assert_eq!(fs::read_dir(site.path("all")).unwrap().count(), 3, "the original's backups stay");
+}

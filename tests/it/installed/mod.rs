@@ -1,0 +1,130 @@
+//! Servers as `rustchat setup` installs them, and commands that are given no path and no address.
+//! `RUSTCHAT_CONFIG` stands for `/etc/rustchat/rustchat.toml`; `tests/packages` uses the real one.
+
+mod backups;
+mod selftest;
+mod setup;
+mod support_bundle;
+mod upkeep;
+
+use crate::harness::{Person, ends, program, signal, texts, wait_until};
+use crate::support::place::Place;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+use tempfile::TempDir;
+
+const SOON: Duration = Duration::from_secs(30);
+
+struct Site {
+    servers: BTreeMap<u32, Child>,
+    place: Place,
+    home: TempDir,
+}
+
+impl Site {
+    /// Sets up and installs `n` servers, but starts none. Their data has a blank in its path.
+    fn of(n: u32, invitations: &str) -> Self {
+        let site =
+            Self { servers: BTreeMap::new(), place: Place::take(), home: TempDir::new().unwrap() };
+        let hosts: Vec<_> = (1..=n).map(|node_id| site.place.host(node_id).to_string()).collect();
+        let mut setup = program(site.home.path());
+        setup.args(["setup", "--cluster", "west", "--hosts", &hosts.join(",")]);
+        setup.args([
+            "--invitations",
+            invitations,
+            "--discovery",
+            &site.place.discovery.to_string(),
+        ]);
+        ends(&setup.arg("--data").arg(site.path("the data")).output().unwrap(), 0);
+        for id in 1..=n {
+            site.run(
+                id,
+                0,
+                &format!("setup install rustchat-west/west-{id}.tar.gz --into etc-{id}"),
+            );
+        }
+        site
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.home.path().join(name)
+    }
+
+    fn edit(&self, name: &str, old: &str, new: &str) {
+        let text = fs::read_to_string(self.path(name)).unwrap();
+        assert!(text.contains(old), "{text}");
+        fs::write(self.path(name), text.replace(old, new)).unwrap();
+    }
+
+    /// A command on the machine of this server.
+    fn on(&self, node_id: u32, words: &str) -> Command {
+        let mut command = program(self.home.path());
+        command.env("RUSTCHAT_CONFIG", self.path(&format!("etc-{node_id}/rustchat.toml")));
+        command.args(words.split(' '));
+        command
+    }
+
+    #[track_caller]
+    fn run(&self, node_id: u32, code: i32, words: &str) -> String {
+        ends(&self.on(node_id, words).output().unwrap(), code)
+    }
+
+    /// Repeats the command until it prints `part`.
+    #[track_caller]
+    fn shows(&self, node_id: u32, words: &str, part: &str) {
+        wait_until(SOON, &format!("{words} prints {part:?}"), || {
+            texts(&self.on(node_id, words).output().unwrap()).0.contains(part).then_some(())
+        });
+    }
+
+    /// Starts these servers and waits until the cluster has its newest format.
+    fn start(&mut self, node_ids: &[u32]) {
+        for node_id in node_ids {
+            let log = File::options().create(true).append(true).open(self.path("log")).unwrap();
+            let mut serve = self.on(*node_id, "serve --until-stdin-closes");
+            serve.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log);
+            self.servers.insert(*node_id, serve.spawn().unwrap());
+        }
+        for node_id in node_ids {
+            self.shows(*node_id, "health", "[+]leader");
+        }
+        self.shows(node_ids[0], "status", &format!("format: {}", rustchat::chat::state::FORMAT));
+    }
+
+    fn stop(&mut self, node_id: u32) {
+        let mut server = self.servers.remove(&node_id).unwrap();
+        signal(server.id(), "TERM");
+        assert!(server.wait().unwrap().success());
+    }
+
+    fn person(&self, name: &str) -> Person {
+        Person::new(name, self.home.path(), ("west", self.place.discovery), false)
+    }
+
+    fn first_code(&self) -> String {
+        let codes = fs::read_to_string(self.path("rustchat-west/invitations.txt")).unwrap();
+        codes.lines().next().unwrap().to_owned()
+    }
+
+    /// The contents of an archive, as the system's `tar` reads them; with `-t` their names.
+    fn tar(&self, mode: &str, name: &str) -> String {
+        ends(&Command::new("tar").args([mode, "-zf"]).arg(self.path(name)).output().unwrap(), 0)
+    }
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        for server in self.servers.values_mut() {
+            drop(server.kill().and_then(|()| server.wait()));
+        }
+        if std::thread::panicking() {
+            let log = fs::read_to_string(self.path("log")).unwrap_or_default();
+            log.lines()
+                .skip(log.lines().count().saturating_sub(60))
+                .for_each(|line| eprintln!("{line}"));
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! From `rustchat setup` to a running cluster, and through an outage.
+
+use super::{SOON, Site};
+use crate::harness::{PROGRAM, Terminal, ends, texts};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+#[test]
+fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
+    let mut site = Site::of(3, "2");
+    let admin = format!("admin = \"{}:7999\" #", site.place.host(3));
+    site.edit("etc-3/rustchat.toml", "# admin =", &admin);
+    site.start(&[1, 2, 3]);
+    site.shows(2, "status", "registration: invite");
+    let (alice, bob, code) = (site.person("alice"), site.person("bob"), site.first_code());
+    ends(&alice.run(&["--send", "alice"], &["uninvited"]), 77);
+    ends(&alice.run(&["--send", "alice", "--invite", &code], &["invited"]), 0);
+    ends(&bob.run(&["--send", "bob", "--invite", &code], &["used up"]), 77);
+    site.shows(3, "health", &format!("[+]answer {}:7101", site.place.host(3)));
+    site.shows(3, "keys show", "server 3: valid until");
+    site.shows(3, "registration open", "anybody");
+    site.shows(3, "status", "registration: open to anybody");
+    site.shows(3, "drain 1 --wait", "you can stop it");
+    for words in ["member list", "link list", "backup create --out west.backup"] {
+        site.run(3, 0, words);
+    }
+
+    site.stop(1);
+    site.stop(2);
+    site.shows(3, "status", "no majority; 1 of 3");
+    site.shows(3, "dash --once", "NO QUORUM");
+    site.shows(3, "events", "n3");
+    site.stop(3);
+    assert!(site.run(3, 0, "store check --dump").contains("invited"));
+    site.run(3, 0, "recover plan --out 3.plan");
+    let merged = site.run(1, 0, "recover plan --merge 3.plan --out merged.plan");
+    let printed = &merged[merged.find("rustchat recover quorum").unwrap()..];
+    let mut pasted = Command::new("/bin/sh");
+    pasted.args(["-c", printed]).env_clear().env("PATH", Path::new(PROGRAM).parent().unwrap());
+    ends(&pasted.current_dir("/").output().unwrap(), 0);
+    let copy = fs::metadata(site.path("the data/west/3.before-recovery-1")).unwrap();
+    assert_eq!(copy.permissions().mode() & 0o77, 0);
+    site.start(&[3]);
+    let (status, _) = texts(&site.on(3, "status --timeout 20s").output().unwrap());
+    assert!(status.contains("degraded"), "two servers have yet to join: {status}");
+    assert!(status.contains("registration: open"), "only the founding sets it: {status}");
+}
+
+#[test]
+fn a_server_gets_its_own_secrets_only_and_nothing_is_overwritten() {
+    let site = Site::of(2, "1");
+    let archive = "rustchat-west/west-2.tar.gz";
+    let names =
+        "keys/cluster.crt\nkeys/first-invitations\nkeys/node-2.pem\nnodes.conf\nrustchat.toml\n";
+    assert_eq!(site.tar("-t", archive), names);
+    let contents = site.tar("-xO", archive);
+    assert!(contents.contains("\ncluster_id = ") && !contents.contains(&site.first_code()));
+    for name in ["rustchat-west", archive, "etc-2/keys/node-2.pem"] {
+        assert_eq!(fs::metadata(site.path(name)).unwrap().permissions().mode() & 0o77, 0, "{name}");
+    }
+    site.run(2, 0, &format!("setup install {archive} --into etc-2"));
+    site.run(1, 5, &format!("setup install {archive} --into etc-1"));
+    assert!(!site.path("etc-1/keys/node-2.pem").exists());
+    site.run(1, 5, "setup --cluster west --hosts 127.0.0.1");
+    assert!(site.run(1, 64, "setup").contains("--hosts"));
+    site.run(1, 64, "setup --cluster ../x --hosts 127.0.0.1");
+    let whole = fs::read(site.path(archive)).unwrap();
+    fs::write(site.path("cut"), &whole[..whole.len() - 4]).unwrap();
+    site.run(1, 65, "setup install cut --into new");
+    assert!(!site.path("new").exists());
+    fs::write(site.path("etc-2/keys/first-invitations"), "half a line").unwrap();
+    let mut serve = site.on(2, "serve");
+    assert!(ends(&serve.output().unwrap(), 78).contains("first-invitations"));
+}
+
+#[test]
+fn setup_asks_again_after_a_wrong_answer() {
+    let home = tempfile::tempdir().unwrap();
+    let out = home.path().join("out");
+    let mut terminal = Terminal::run(home.path(), ["setup", "--out", out.to_str().unwrap()]);
+    for (shown, typed) in [
+        ("Name of the cluster", "\r"),
+        ("Addresses", "\r"),
+        ("at least one server", "a.example b.example, c.example\r"),
+        ("invitations", "3\r"),
+    ] {
+        terminal.wait_for(SOON, shown);
+        terminal.keys(typed);
+    }
+    assert_eq!(terminal.ended(SOON), 0);
+    assert!(out.join("chat-3.tar.gz").is_file());
+    assert_eq!(fs::read_to_string(out.join("invitations.txt")).unwrap().lines().count(), 3);
+}
