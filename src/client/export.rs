@@ -73,9 +73,10 @@ pub(crate) async fn export(
     let mut is_over = false;
     while !is_over {
         let page = client.history(id, next, next + limits::FETCH_MESSAGES - 1, false).await?;
-        is_over = page.last().is_none_or(|last| is_ordered && last.at_ms >= order.to_ms);
+        let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= order.to_ms;
+        is_over = page.last().is_none_or(is_late);
         next = page.last().map_or(next, |last| last.last_seq() + 1);
-        for run in page.iter().filter(|run| times.contains(&run.at_ms)) {
+        for run in page.iter().filter(|run| !run.is_placeholder() && times.contains(&run.at_ms)) {
             while let Some(event) = events.next_if(|event| event.at_ms <= run.at_ms) {
                 out.write_all(transcript.event(&event).as_bytes())?;
                 exported.events += 1;

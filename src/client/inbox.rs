@@ -1,5 +1,5 @@
 //! Turns received messages into one stream per conversation: ordered, without gaps or duplicates.
-//! Missing messages are fetched after a short wait.
+//! Missing messages are fetched after a short wait. Those that retention has removed are skipped.
 
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Run;
@@ -190,6 +190,9 @@ impl Inbox {
         let first = run.first_seq;
         let stream = self.stream(now, id, Begin { unread: first, ..Begin::default() });
         stream.top = stream.top.max(run.last_seq());
+        if run.is_placeholder() {
+            stream.next = stream.next.max(run.last_seq().saturating_add(1));
+        }
         if first <= stream.next {
             emit(stream, run, out);
             let mut freed = 0;

@@ -48,6 +48,7 @@ impl Session {
             message @ (ServerMsg::Found { .. }
             | ServerMsg::History { .. }
             | ServerMsg::Devices { .. }
+            | ServerMsg::IrcAccess { .. }
             | ServerMsg::Done { .. }
             | ServerMsg::Certified { .. }
             | ServerMsg::RoomList { .. }

@@ -133,7 +133,7 @@ impl Recent {
     pub fn note_history(&self, runs: &[Run]) {
         let mut known = self.lock();
         // Newest first, because older runs are only accepted if they adjoin the known ones.
-        runs.iter().rev().for_each(|run| known.record_run(run));
+        runs.iter().rev().filter(|run| !run.is_placeholder()).for_each(|run| known.record_run(run));
     }
 
     /// Records the user's own markers, which the servers may not know yet.

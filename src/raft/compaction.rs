@@ -4,19 +4,25 @@ use super::context::{NodeContext, Raft};
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How often to check whether a snapshot is due.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Deadline for building a snapshot. If it takes longer, nothing is purged.
 const BUILD_TIME: Duration = Duration::from_secs(120);
+/// Least time between snapshots that are built only to purge removed messages.
+const DISCARD_PAUSE: Duration = Duration::from_secs(60);
 
 /// Builds snapshots and purges the log for as long as the node runs.
 pub(super) async fn run(ctx: Arc<NodeContext>) {
+    let mut discard_at = Instant::now();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Some(raft) = ctx.raft() else { continue };
-        if !ctx.log_size.due() {
+        let purged = raft.metrics().borrow_watched().purged.map_or(0, |id| id.index);
+        if ctx.log_size.unwanted() > purged && Instant::now() >= discard_at {
+            discard_at = Instant::now() + DISCARD_PAUSE;
+        } else if !ctx.log_size.due() {
             continue;
         }
         let Some(applied) = ctx.applied.last() else { continue };
@@ -53,8 +59,8 @@ async fn built(raft: &Raft, index: u64) -> bool {
 fn purge_upto(ctx: &NodeContext, raft: &Raft) -> Option<u64> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
-    let tail = ctx.log_size.index_with_tail(ctx.log_size.tail())?;
-    let mut upto = tail.min(metrics.snapshot?.index);
+    let tail = ctx.log_size.index_with_tail(ctx.log_size.tail()).unwrap_or(0);
+    let mut upto = tail.max(ctx.log_size.unwanted()).min(metrics.snapshot?.index);
     if let (ServerState::Leader, Some(matched)) = (metrics.state, &metrics.replication) {
         let live = ctx.live();
         let lost = ctx.log_size.index_with_tail(ctx.log_size.snapshot_lag()).unwrap_or(0);

@@ -266,7 +266,7 @@ fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
 /// another cluster stops.
 pub(super) async fn propose_founding(
     ctx: Arc<NodeContext>,
-    item: Bytes,
+    items: Vec<Bytes>,
     submit: super::batching::Proposals,
 ) {
     let mut proposed_in = None;
@@ -300,7 +300,7 @@ pub(super) async fn propose_founding(
         let term = ctx.applied.last().map(|id| id.term);
         // If the queue is full, the item is proposed again in the next round.
         let due = ctx.leader() == Leader::ThisNode && proposed_in != term;
-        if due && submit.submit(item.clone(), 1).is_ok() {
+        if due && items.iter().all(|item| submit.submit(item.clone(), 1).is_ok()) {
             proposed_in = term;
         }
         tokio::time::sleep(POLL_INTERVAL / 5).await;

@@ -22,6 +22,8 @@ struct LogSizeInner {
     total: u64,
     /// `total` when the last snapshot was begun.
     snapshot: u64,
+    /// The entries up to this index shall be purged, however short the log is.
+    unwanted: u64,
     /// (index, `total` after it), oldest first: up to `SAMPLES` per threshold of bytes.
     places: VecDeque<(u64, u64)>,
 }
@@ -35,7 +37,7 @@ impl LogSize {
         let share = |of: u64, step: u64| of / SAMPLES * step + of % SAMPLES * step / SAMPLES;
         let places = (1..=SAMPLES).map(|step| (first + share(entries, step), share(held, step)));
         let places = if entries == 0 { VecDeque::new() } else { places.collect() };
-        let inner = LogSizeInner { total: held, snapshot: 0, places };
+        let inner = LogSizeInner { total: held, snapshot: 0, unwanted: 0, places };
         Self { threshold: threshold.max(1), inner: Mutex::new(inner) }
     }
 
@@ -76,6 +78,17 @@ impl LogSize {
     pub(super) fn due(&self) -> bool {
         let inner = self.lock();
         inner.total.saturating_sub(inner.snapshot) >= self.threshold
+    }
+
+    /// Asks for the entries up to `index` to be purged.
+    pub(super) fn discard(&self, index: u64) {
+        let mut inner = self.lock();
+        inner.unwanted = inner.unwanted.max(index);
+    }
+
+    /// The highest index given to [`LogSize::discard`].
+    pub(super) fn unwanted(&self) -> u64 {
+        self.lock().unwanted
     }
 
     /// Restarts the count, because a snapshot was begun.

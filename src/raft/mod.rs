@@ -137,6 +137,11 @@ pub trait Machine: Send + 'static {
     /// The item that founds the cluster. The first leader proposes it.
     fn founding_item(&self) -> Bytes;
 
+    /// Items that the first leader proposes right after the founding one.
+    fn first_items(&self) -> Vec<Bytes> {
+        Vec::new()
+    }
+
     /// The item that raises the state to this format.
     fn format_item(&self, format: u32) -> Bytes;
 

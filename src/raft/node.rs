@@ -47,7 +47,7 @@ pub(super) struct NodeInner {
 /// What a node's main task needs besides the handle.
 struct NodeParts {
     machine: StateMachine,
-    founding: Bytes,
+    founding: Vec<Bytes>,
     format: Bytes,
     handler: Arc<dyn Handler>,
     knocked: Arc<Notify>,
@@ -76,7 +76,7 @@ impl Node {
             )));
         }
         let stop = StopSignal::new();
-        let founding = machine.founding_item();
+        let founding = [vec![machine.founding_item()], machine.first_items()].concat();
         let format = machine.format_item(config.format);
         let machine = StateMachine::new(machine, Arc::clone(&store), stop.clone());
         let log_size = LogSize::new(config.snapshot_log_bytes, store.log_bytes(), store.bounds());
@@ -176,6 +176,16 @@ impl Node {
                 Some((machine.checkpoint(), machine.state_rows()))
             }
         }
+    }
+
+    /// Purges the log up to an applied entry soon, because it has text that must not be kept.
+    pub(crate) fn discard_log(&self, upto: u64) {
+        self.inner.ctx.log_size.discard(upto);
+    }
+
+    /// Stops the node, because a write to its store has failed.
+    pub(crate) fn stop_for_store(&self, error: crate::store::StoreError) {
+        drop(self.inner.ctx.stop.stop_for_store(error));
     }
 
     /// The node's status, kept up to date.

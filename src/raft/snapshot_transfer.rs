@@ -32,6 +32,7 @@ pub(super) async fn send(
     vote: RaftVote,
     data: SnapshotData,
 ) -> Result<RaftVote, String> {
+    let _pin = ctx.store.upkeep().pin().await;
     let (checkpoint, state) = match data {
         SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
         SnapshotData::Local(machine) => {

@@ -2,6 +2,7 @@
 
 mod deletions;
 mod exports;
+mod retention;
 mod rooms;
 mod search;
 
@@ -17,6 +18,10 @@ use crate::chat::write::Write;
 use crate::support::late_proxy::LateProxy;
 use deletions::{a_snapshot_deletes_earlier_texts, deleted_texts_are_gone};
 use exports::{what_a_cluster_is_told_comes_back, what_a_cluster_is_told_comes_in_pages};
+use retention::{
+    a_cut_arrives_with_a_snapshot, edits_of_a_removed_message_can_be_deleted,
+    removed_messages_are_gone,
+};
 use rooms::rooms_come_back;
 use search::{edited_messages_are_found_by_their_last_texts, messages_are_found_by_their_words};
 use std::sync::{Arc, mpsc};
@@ -51,6 +56,16 @@ impl StoreKind {
         let (database, line) = Database::behind_a_line();
         line.disturb(1);
         Self::Disturbed(database, line)
+    }
+
+    /// Ends late writes. Returns whether there were any.
+    fn calm(&self) -> bool {
+        #[cfg(feature = "mongodb")]
+        if let Self::Disturbed(_, line) = self {
+            line.calm();
+            return true;
+        }
+        false
     }
 
     async fn open(&self) -> Arc<dyn Store> {
@@ -119,6 +134,9 @@ over_every_store![
     what_a_cluster_is_told_comes_back,
     deleted_texts_are_gone,
     a_snapshot_deletes_earlier_texts,
+    a_cut_arrives_with_a_snapshot,
+    edits_of_a_removed_message_can_be_deleted,
+    removed_messages_are_gone,
     a_snapshot_makes_an_equal_store,
     a_snapshot_adds_to_history,
     a_snapshot_replaces_history,

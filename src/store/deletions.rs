@@ -162,12 +162,12 @@ pub(super) struct Cleared {
 pub(super) async fn table_rows(
     store: &dyn Store,
     writes: &[Write],
+    changes: &[Change],
     rows: Vec<Row>,
 ) -> Result<Vec<Row>, StoreError> {
-    let changes = changes_in(writes);
-    let (mut rows, earlier) = carry_out(store, &changes, rows).await?;
+    let (mut rows, earlier) = carry_out(store, changes, rows).await?;
     rows.extend(earlier.into_iter().map(|cleared| cleared.row));
-    rows.extend(edit_rows(&changes));
+    rows.extend(edit_rows(changes));
     for write in writes {
         if let Write::Exports { link, first, items, .. } = write {
             rows.append(&mut written_rows(*link, *first, items));
@@ -197,22 +197,35 @@ pub(super) async fn carry_out(
     for edit in changes.iter().filter(|change| !change.is_deletion) {
         draft.check_edit(edit).await?;
     }
-    let Draft { rows: mut values, mut places, .. } = draft;
     for row in &mut rows {
         let key = (row.table, row.key.clone());
-        if places.remove(&key).is_some()
-            && let Some(value) = values.remove(&key)
+        if draft.places.remove(&key).is_some()
+            && let Some(value) = draft.rows.remove(&key)
         {
             row.value = value;
         }
     }
-    let earlier = places.into_iter().filter_map(|(key, places)| {
-        let value = values.remove(&key)?;
-        let (table, key) = key;
-        Some(Cleared { row: Row { table, key, value }, places })
-    });
-    let earlier = earlier.collect();
-    Ok((rows, earlier))
+    Ok((rows, draft.cleared()))
+}
+
+/// Returns the rows of exports without the content of these messages, which are listed by their
+/// log entries.
+///
+/// # Errors
+/// The store cannot be read.
+pub(super) async fn cleared_exports(
+    store: &dyn Store,
+    entries: &[(u64, Vec<MessageId>)],
+) -> Result<Vec<Cleared>, StoreError> {
+    let mut draft = Draft::new(store, &[])?;
+    for (index, ids) in entries {
+        draft.clear_exports(*index, false, ids).await?;
+    }
+    let ids: Vec<MessageId> = entries.iter().flat_map(|(_, ids)| ids).copied().collect();
+    if !ids.is_empty() {
+        draft.clear_written(&ids).await?;
+    }
+    Ok(draft.cleared())
 }
 
 /// Table and key of a row.
@@ -246,19 +259,32 @@ impl<'a> Draft<'a> {
         Ok(Self { store, rows: values, new, sent, places: BTreeMap::new() })
     }
 
-    /// Deletes a message and its edits.
+    /// The rows that have changed.
+    fn cleared(mut self) -> Vec<Cleared> {
+        let cleared = self.places.into_iter().filter_map(|(key, places)| {
+            let value = self.rows.remove(&key)?;
+            let (table, key) = key;
+            Some(Cleared { row: Row { table, key, value }, places })
+        });
+        cleared.collect()
+    }
+
+    /// Deletes a message and its edits. These may have outlived it, by retention.
     async fn delete(&mut self, deletion: &Change) -> Result<(), StoreError> {
         let (deletion, message) = (*deletion, deletion.message);
-        let Some((conversation, seq)) = self.place(message).await? else { return Ok(()) };
-        let is_meant = move |id: MessageId, author: UserId, _: &Body| {
-            id == message && deletion.may_delete(conversation, author)
-        };
-        let Some(author) = self.clear(conversation, seq, is_meant).await? else { return Ok(()) };
+        let mut author = None;
+        if let Some((conversation, seq)) = self.place(message).await? {
+            let is_meant = move |id: MessageId, author: UserId, _: &Body| {
+                id == message && deletion.may_delete(conversation, author)
+            };
+            author = self.clear(conversation, seq, is_meant).await?;
+        }
         let edits = self.store.edits(&[message]).await?.into_iter();
         for edit in edits.filter(|edit| edit.conversation.link().is_none()) {
             let is_edit = move |_: MessageId, sender: UserId, body: &Body| {
                 let refers = body.kind == KIND_EDIT && body.refers_to == Some(message);
-                refers && edit.conversation == conversation && sender == author
+                let is_by_author = author.is_none_or(|author| sender == author);
+                refers && is_by_author && deletion.may_delete(edit.conversation, sender)
             };
             self.clear(edit.conversation, edit.seq, is_edit).await?;
         }
@@ -321,7 +347,7 @@ impl<'a> Draft<'a> {
         let Some((key, value)) = self.history(conversation, seq).await? else { return Ok(None) };
         let (mut runs, index) = stored::decode_runs(value).map_err(unreadable)?;
         let found = body_at(&runs, seq)
-            .filter(|&(id, author, body)| has_content(body) && is_meant(id, author, body))
+            .filter(|&(id, author, body)| body.has_content() && is_meant(id, author, body))
             .map(|(id, author, _)| (id, author));
         let Some((id, author)) = found else { return Ok(None) };
         let in_room = runs.iter().any(|run| !run.sender_name.is_empty());
@@ -330,49 +356,50 @@ impl<'a> Draft<'a> {
         let is_new = self.new.contains(&key);
         self.rows.insert(key.clone(), stored::encode_runs(&runs, index));
         self.places.entry(key).or_default().insert(seq);
-        self.clear_exports(index, is_new, id).await?;
+        self.clear_exports(index, is_new, &[id]).await?;
         if in_room {
-            self.clear_written(id).await?;
+            self.clear_written(&[id]).await?;
         }
         Ok(Some(author))
     }
 
     /// Removes the content of a message for a room of another cluster from the exports to it. These
     /// are older than the message's place in the room.
-    async fn clear_written(&mut self, id: MessageId) -> Result<(), StoreError> {
-        for place in self.store.edits(&[id]).await? {
+    async fn clear_written(&mut self, ids: &[MessageId]) -> Result<(), StoreError> {
+        for place in self.store.edits(ids).await? {
             let Some(link) = place.conversation.link() else { continue };
             let page = self.store.exports(link, place.seq, 1).await?;
             if let Some((first, value)) = page.into_iter().next() {
                 let key = (Table::Exports, stored::exports_key(link, first));
                 self.rows.entry(key.clone()).or_insert(value);
-                self.clear_row(key, id)?;
+                self.clear_row(key, &[place.message])?;
             }
         }
         Ok(())
     }
 
-    /// Removes the content of a message from the exports of its log entry.
+    /// Removes the content of messages from the exports of their log entry.
     async fn clear_exports(
         &mut self,
         index: u64,
         is_new: bool,
-        id: MessageId,
+        ids: &[MessageId],
     ) -> Result<(), StoreError> {
         let keys = if is_new {
             self.new.iter().filter(|(table, _)| *table == Table::Exports).cloned().collect()
         } else {
             self.load_exports(index).await?
         };
-        keys.into_iter().try_for_each(|key| self.clear_row(key, id))
+        keys.into_iter().try_for_each(|key| self.clear_row(key, ids))
     }
 
-    /// Removes the content of a message from a row of exports.
-    fn clear_row(&mut self, key: RowKey, id: MessageId) -> Result<(), StoreError> {
+    /// Removes the content of messages from a row of exports.
+    fn clear_row(&mut self, key: RowKey, ids: &[MessageId]) -> Result<(), StoreError> {
         let Some(value) = self.rows.get(&key).cloned() else { return Ok(()) };
         let (_, first) = stored::parse_exports_key(&key.1).map_err(unreadable)?;
         let (before, mut items) = stored::decode_exports(value).map_err(unreadable)?;
-        let is_deleted = |device, number| (device, number) == (id.device, id.number);
+        let ids: BTreeSet<_> = ids.iter().map(|id| (id.device, id.number)).collect();
+        let is_deleted = |device, number| ids.contains(&(device, number));
         let changed = clear_exported(before, &mut items, is_deleted);
         if !changed.is_empty() {
             self.rows.insert(key.clone(), stored::encode_exports(&before, &items));
@@ -407,18 +434,12 @@ fn body_at(runs: &[Run], seq: u64) -> Option<(MessageId, UserId, &Body)> {
     Some((run.id(offset), run.sender, body))
 }
 
-/// Whether the body has content that can be deleted.
-fn has_content(body: &Body) -> bool {
-    let is_deletion = body.kind == KIND_DELETION && body.refers_to.is_some();
-    !is_deletion && !body.is_deleted()
-}
-
 /// Replaces deleted messages by what is left of them.
 pub(super) fn clear_runs(runs: &mut [Run], is_deleted: impl Fn(MessageId) -> bool) {
     for run in runs {
         let first = run.id(0);
         for (body, number) in run.bodies.iter_mut().zip(run.first_number..) {
-            if has_content(body) && is_deleted(MessageId { number, ..first }) {
+            if body.has_content() && is_deleted(MessageId { number, ..first }) {
                 *body = body.deleted();
             }
         }
@@ -449,7 +470,7 @@ pub(super) fn clear_exported(
         };
         let mut is_changed = false;
         for (body, number) in bodies.iter_mut().zip(first_number..) {
-            if has_content(body) && is_deleted(device, number) {
+            if body.has_content() && is_deleted(device, number) {
                 *body = body.deleted();
                 is_changed = true;
             }

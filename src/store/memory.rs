@@ -6,7 +6,7 @@ mod tests;
 use super::deletions::{self, Received};
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Table, Vote};
 use super::tables::{self, Peek, Tables, Visit, visit_all};
-use super::{EditPlace, Identity, Matches, OnDurable, Store, StoreError};
+use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
@@ -25,6 +25,7 @@ pub struct Memory {
     /// Simulates a database that does not answer.
     unavailable: watch::Sender<bool>,
     received: Received,
+    upkeep: Upkeep,
 }
 
 type Rows = BTreeMap<Bytes, Bytes>;
@@ -88,7 +89,12 @@ impl Memory {
             broken: false,
         };
         let unavailable = watch::Sender::new(false);
-        Self { inner: Mutex::new(inner), unavailable, received: Received::default() }
+        Self {
+            inner: Mutex::new(inner),
+            unavailable,
+            received: Received::default(),
+            upkeep: Upkeep::default(),
+        }
     }
 
     /// Makes the sync of the next append fail, and every later write.
@@ -350,7 +356,9 @@ impl Store for Memory {
         writes: Vec<Write>,
         rows: Vec<Row>,
     ) -> Result<(), StoreError> {
-        let rows = deletions::table_rows(self, &writes, rows).await?;
+        let changes = deletions::changes_in(&writes);
+        let _rewriting = self.upkeep().commit(&changes).await;
+        let rows = deletions::table_rows(self, &writes, &changes, rows).await?;
         let mut inner = self.writable()?;
         if std::mem::take(&mut inner.fail_commit) {
             inner.broken = true;
@@ -448,6 +456,7 @@ impl Store for Memory {
     }
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
+        let _rewriting = self.upkeep().install().await;
         let received = self.received.take();
         let (_, cleared) = deletions::carry_out(self, &received, Vec::new()).await?;
         let mut inner = self.writable()?;
@@ -467,6 +476,19 @@ impl Store for Memory {
             inner.data.hashes.insert(applied.index, checkpoint.hash);
         }
         inner.checkpoint = checkpoint;
+        Ok(())
+    }
+
+    fn upkeep(&self) -> &Upkeep {
+        &self.upkeep
+    }
+
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        let tables = &mut self.writable()?.data.tables;
+        put(tables, removal.cleared.into_iter().map(|cleared| cleared.row).collect());
+        for (table, key) in removal.keys {
+            tables.entry(table).or_default().remove(&key);
+        }
         Ok(())
     }
 

@@ -14,6 +14,7 @@ pub(crate) mod mongo;
 #[cfg(not(feature = "mongodb"))]
 #[path = "without_mongo.rs"]
 pub(crate) mod mongo;
+mod retention;
 
 #[cfg(test)]
 mod conformance;
@@ -27,6 +28,8 @@ pub use crate::wire::record;
 pub use edits::EditPlace;
 pub(crate) use edits::with_last_texts;
 pub use identity::Identity;
+pub use retention::{HistoryPin, Removal, Upkeep};
+pub(crate) use retention::{Removals, Sweeper};
 
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
@@ -218,6 +221,17 @@ pub trait Store: Send + Sync + 'static {
     /// imported history visible: atomically and durably. What that deletes loses its content in the
     /// earlier history, too.
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError>;
+
+    fn upkeep(&self) -> &Upkeep;
+
+    /// Removes messages that a durable state has cut off. Idempotent.
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
+
+    /// Gives the space of removed messages back, unless the backend does so by itself. May take
+    /// as long as reading the whole history. Returns false if the disk is too full for it.
+    async fn reclaim(&self) -> Result<bool, StoreError> {
+        Ok(true)
+    }
 
     /// Bytes of the log at start plus all appended since; a purge resets it. Only used to decide
     /// when a snapshot is due.

@@ -12,6 +12,7 @@ use crate::chat::link::{
 };
 use crate::chat::message::{Body, Run};
 use crate::chat::name::RoomName;
+use crate::chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
 use crate::chat::state::{EDITS_FORMAT, ROOMS_FORMAT, State};
 use crate::chat::write::{RoomRole, Write};
 use crate::wire::stored;
@@ -286,7 +287,7 @@ impl Sample {
     }
 
     /// The ID of alice's message with this number.
-    fn message(&self, number: u64) -> MessageId {
+    pub(super) fn message(&self, number: u64) -> MessageId {
         let (origin, device) = (self.state.meta().cluster, device(1));
         MessageId { origin, device, group: 0, number }
     }
@@ -332,6 +333,23 @@ impl Sample {
         let same = Body::deletion(self.message(self.number + 2));
         steps.push(self.say(Target::User(user(2)), vec![late, Body::text("secret"), same]));
         steps
+    }
+
+    /// An entry that sets limits, and removes the messages of each conversation up to the seq that
+    /// `upto` makes of its last one.
+    pub(super) fn cut(&mut self, upto: impl Fn(ConversationId, u64) -> u64) -> SampleEntry {
+        let histories = self.state.histories().map(|(conversation, last, _)| {
+            let remove_upto = upto(conversation, last);
+            HistoryAdjustment { conversation, remove_upto, bytes: 7, notes: 1 }
+        });
+        let cut = Adjustment { histories: histories.collect(), ..Adjustment::default() };
+        let (room, retention) = (self.room_id(), Retention { max_age_s: u64::MAX, max_bytes: 9 });
+        self.step(&[
+            Command::SetFormat(crate::chat::state::ADMIN_FORMAT),
+            Command::Space(SpaceCommand::Adjust(cut)),
+            Command::Space(SpaceCommand::SetRetention { settings: 0, room, retention }),
+            Command::Space(SpaceCommand::SetQuota { settings: 1, user: Some(user(2)), quota: 5 }),
+        ])
     }
 
     /// The command that [`Sample::send`] applies.

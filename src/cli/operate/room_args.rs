@@ -163,6 +163,6 @@ fn guest(name: &str) -> Result<String, NameError> {
 }
 
 /// Parses the name of a local user, as `eve` or `@eve`.
-fn user(name: &str) -> Result<UserName, NameError> {
+pub(super) fn user(name: &str) -> Result<UserName, NameError> {
     UserName::fold(name.strip_prefix('@').unwrap_or(name))
 }

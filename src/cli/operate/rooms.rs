@@ -81,7 +81,7 @@ async fn archive(admin: &AdminArgs, room: &RoomName, on: bool) -> Outcome {
 }
 
 /// Collects the entries of all pages of a list, or returns the answer that there is instead.
-async fn pages(admin: &AdminArgs, path: &str, key: &str) -> Result<Vec<Value>, Answer> {
+pub(super) async fn pages(admin: &AdminArgs, path: &str, key: &str) -> Result<Vec<Value>, Answer> {
     let (mut all, mut next) = (Vec::new(), path.to_owned());
     loop {
         let page = fetch(&next, admin, None).await?;
@@ -95,12 +95,12 @@ async fn pages(admin: &AdminArgs, path: &str, key: &str) -> Result<Vec<Value>, A
     }
 }
 
-fn print_json(document: &Value) -> Outcome {
+pub(super) fn print_json(document: &Value) -> Outcome {
     let text = serde_json::to_string_pretty(document).map_err(io::Error::from)?;
     print_table(&printable_json(&text))
 }
 
-fn print_table(text: &str) -> Outcome {
+pub(super) fn print_table(text: &str) -> Outcome {
     print_line(text)?;
     Ok(End::Done)
 }

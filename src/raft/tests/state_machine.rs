@@ -40,6 +40,7 @@ impl Journal {
             last_seq: self.last_seq,
             last_at_ms: 0,
             trail: Vec::new(),
+            space: Default::default(),
         })
     }
 

@@ -3,7 +3,7 @@
 
 use super::caller::Operator;
 use super::propose::{commit, current_node};
-use super::reply::{AdminError, AnswerText, answer, document};
+use super::reply::{AdminError, answer, document};
 use super::state::AdminState;
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
 use crate::chat::ids::{ChangeId, ConversationId, UserId};
@@ -95,22 +95,6 @@ impl RoomRequest {
             }
         }
     }
-
-    /// Whether the request is about a private room. Anybody who reaches a server can read its event
-    /// history, and only members may know that such a room exists.
-    fn is_private(&self, chat: &Chat) -> bool {
-        let is_private = |name: &str| {
-            let name = RoomName::fold(name).ok();
-            name.and_then(|name| chat.room_named(&name)).is_some_and(|room| room.row.private)
-        };
-        match self {
-            Self::Create(wanted) => wanted.private || is_private(&wanted.room),
-            Self::Set(wanted) => {
-                is_private(&wanted.room) || wanted.name.as_deref().is_some_and(is_private)
-            }
-            Self::Role(wanted) => is_private(&wanted.room),
-        }
-    }
 }
 
 /// Lists all rooms, or the members of one, as far as this server knows.
@@ -142,13 +126,14 @@ fn rooms(chat: &Chat, after: Option<&str>) -> Value {
 
 fn description(room: &RoomState) -> Value {
     let row = &room.row;
+    let removed = row.space.removed_upto.saturating_sub(row.space.removed_notes);
     json!({
         "archived": row.archived,
         "conversation": row.id.to_string(),
         "default": row.default,
         "last_at": (row.last_at_ms > 0).then(|| rfc3339(row.last_at_ms)),
         "members": room.size(),
-        "messages": row.last_seq.saturating_sub(row.notes),
+        "messages": row.last_seq.saturating_sub(row.notes).saturating_sub(removed),
         "moderated": row.moderated,
         "private": row.private,
         "room": row.name.as_ref().map(ToString::to_string),
@@ -177,19 +162,14 @@ pub(super) async fn handle(
     operator: Operator,
     Json(wanted): Json<RoomRequest>,
 ) -> Response {
-    let mut done = match current_node(&state).await {
+    let done = match current_node(&state).await {
         Ok(ctx) => {
             let done = execute(&ctx, &wanted).await;
             done.map_or_else(Response::from, |text| answer(StatusCode::OK, "done", &text))
         }
         Err(answer) => answer,
     };
-    let node = state.node();
-    if node.is_some_and(|ctx| ctx.setup.state.read(|r| wanted.is_private(&r.state))) {
-        done.extensions_mut().insert(AnswerText("about a private room".to_owned()));
-        return operator.note(&state, "rooms", done);
-    }
-    operator.note(&state, &wanted.command_line(), done)
+    operator.ran(&wanted.command_line(), done)
 }
 
 async fn execute(ctx: &ServerContext, wanted: &RoomRequest) -> Result<String, AdminError> {
@@ -406,7 +386,7 @@ fn full() -> AdminError {
     AdminError::refused(Refusal::RoomFull.to_string())
 }
 
-fn room_name(name: &str) -> Result<RoomName, AdminError> {
+pub(super) fn room_name(name: &str) -> Result<RoomName, AdminError> {
     RoomName::fold(name).map_err(|why| AdminError::malformed(format!("room {name:?}: {why}")))
 }
 
@@ -424,11 +404,11 @@ fn topic(topic: &str) -> Result<String, AdminError> {
     fits.then(|| topic.to_owned()).ok_or_else(refused)
 }
 
-fn named<'a>(chat: &'a Chat, name: &RoomName) -> Result<&'a RoomState, AdminError> {
+pub(super) fn named<'a>(chat: &'a Chat, name: &RoomName) -> Result<&'a RoomState, AdminError> {
     chat.room_named(name).ok_or_else(|| AdminError::missing(format!("there is no room {name}")))
 }
 
-fn user_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
+pub(super) fn user_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
     let folded = UserName::fold(name.trim_start_matches('@'));
     let folded = folded.map_err(|why| AdminError::malformed(format!("user {name:?}: {why}")))?;
     let user = chat.user_named(&folded).map(|user| user.id);
@@ -488,19 +468,5 @@ mod tests {
             }
         }
         assert_eq!(found, names);
-    }
-
-    #[test]
-    fn the_event_history_names_public_rooms_alone() {
-        let chat = chat(&[create("open", false), create("board", true)]);
-        let is_private =
-            |request: &str| serde_json::from_str::<RoomRequest>(request).unwrap().is_private(&chat);
-        assert!(!is_private(r#"{"order":"set","room":"open","topic":"x"}"#));
-        assert!(!is_private(r#"{"order":"create","room":"new","owner":null}"#));
-        assert!(is_private(r#"{"order":"create","room":"new","private":true}"#));
-        assert!(is_private(r##"{"order":"set","room":"#Board","archived":true}"##));
-        assert!(is_private(r#"{"order":"set","room":"before","name":"board"}"#));
-        assert!(is_private(r#"{"order":"role","room":"board","user":"bob","role":"none"}"#));
-        assert!(serde_json::from_str::<RoomRequest>(r#"{"order":"set","colour":"red"}"#).is_err());
     }
 }

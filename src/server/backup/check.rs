@@ -4,14 +4,13 @@ use super::file::{PieceKind, Reader, decode_rows};
 use super::manifest::{Counts, FORMAT, Header, unhex};
 use super::source::count;
 use super::{BackupError, damaged};
-use crate::chat::ids::{ClusterId, ConversationId};
+use crate::chat::ids::ClusterId;
 use crate::chat::link::LinkNumber;
 use crate::chat::state::{self, State};
 use crate::chat::write::{SentIndex, Write};
-use crate::store::check::{Exports, contradiction, last_seqs};
+use crate::store::check::{Exports, Seqs, contradiction};
 use crate::store::record::{Row, Table};
 use crate::wire::stored;
-use std::collections::BTreeMap;
 use std::io::Read;
 
 /// A backup that passed the check.
@@ -76,7 +75,7 @@ pub(crate) fn check(from: impl Read) -> Result<Checked, BackupError> {
 #[derive(Default)]
 struct Contents {
     state: State,
-    next: BTreeMap<ConversationId, u64>,
+    seqs: Seqs,
     exports: Exports,
 }
 
@@ -126,17 +125,13 @@ impl Contents {
         expected: &mut Vec<SentIndex>,
     ) -> Result<(), BackupError> {
         let (_, index) = stored::decode_runs(row.value.clone()).map_err(damaged)?;
-        let Write::History { conversation, runs } = stored::write_of(row).map_err(damaged)? else {
+        let Write::History { runs, .. } = stored::write_of(row).map_err(damaged)? else {
             return Err(damaged("a row is in the wrong table"));
         };
         if index > head.applied.index {
             return Err(damaged("a message is newer than the state"));
         }
-        let next = self.next.entry(conversation).or_insert(1);
-        if runs.first().map(|run| run.first_seq) != Some(*next) {
-            return Err(damaged(format_args!("conversation {conversation} has no seq {next}")));
-        }
-        *next = runs.last().map_or(*next, |run| run.last_seq() + 1);
+        runs.iter().for_each(|run| self.seqs.take(run));
         expected.extend(runs.iter().map(SentIndex::of));
         Ok(())
     }
@@ -157,22 +152,8 @@ impl Contents {
                 state::FORMAT
             )));
         }
-        for (id, last) in last_seqs(&self.state) {
-            let has = self.next.get(&id).map_or(0, |next| next - 1);
-            if has != last {
-                return Err(damaged(format_args!("conversation {id} ends at {has}, not {last}")));
-            }
-        }
-        if let Some(what) = self.exports.end(&self.state) {
-            return Err(damaged(what));
-        }
-        let known = |id: &&ConversationId| self.state.last_seq(**id).is_some();
-        match self.next.keys().find(|id| !known(id)) {
-            Some(id) => {
-                Err(damaged(format_args!("it has messages of the unknown conversation {id}")))
-            }
-            None => Ok(()),
-        }
+        let wrong = self.seqs.end(&self.state).or_else(|| self.exports.end(&self.state));
+        wrong.map_or(Ok(()), |what| Err(damaged(what)))
     }
 }
 

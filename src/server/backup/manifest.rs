@@ -1,17 +1,18 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
-use crate::chat::state::{EDITS_FORMAT, ROOMS_FORMAT};
+use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT};
 use crate::store::record::{Checkpoint, LogId};
 use crate::wire::raft::Membership;
 use serde::{Deserialize, Serialize};
 
 /// The highest format of the file that this program knows.
-pub(super) const FORMAT: u32 = 3;
+pub(super) const FORMAT: u32 = 4;
 
 /// The format of a backup of a state with this format. Without rooms, version 0.1.0 can read it.
 #[must_use]
 pub(super) const fn format_for(state: u32) -> u32 {
     match state {
+        ADMIN_FORMAT.. => 4,
         EDITS_FORMAT.. => 3,
         ROOMS_FORMAT.. => 2,
         _ => 1,

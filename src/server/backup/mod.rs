@@ -23,7 +23,7 @@ mod tests;
 pub(crate) use check::{Checked, check, inspect};
 pub(crate) use online::stream;
 pub(crate) use restore::{NewCluster, restore};
-pub(crate) use stopped::of_stopped;
+pub(crate) use stopped::{of_stopped, up_to_poison};
 
 use crate::store::StoreError;
 use std::io;

@@ -25,8 +25,12 @@ pub(crate) async fn stream(
             return Err(BackupError::NoQuorum);
         }
     }
+    let pin = store.upkeep().pin().await;
     let state = node.state().await;
     let (mark, rows) =
         state.ok_or_else(|| BackupError::Refused("this server does not run yet".into()))?;
-    Source::new(store, &mark, rows, &BackupOptions { at_ms: now_ms(), offline: false, stale })
+    let about = BackupOptions { at_ms: now_ms(), offline: false, stale };
+    let mut source = Source::new(store, &mark, rows, &about)?;
+    source.pin = Some(pin);
+    Ok(source)
 }

@@ -6,6 +6,7 @@ use super::manifest::{LogPosition, unhex};
 use super::source::meta_of;
 use super::{BackupError, Checked, damaged};
 use crate::chat::ids::ClusterId;
+use crate::chat::space::Retention;
 use crate::chat::write::Write;
 use crate::clock::now_ms;
 use crate::limits;
@@ -57,6 +58,9 @@ pub(crate) fn restore(
         Ok(wait.block_on(store.import(history))?)
     })?;
     let hash = unhex(&checked.head.hash).ok_or_else(|| damaged("its hash is unreadable"))?;
+    if super::succession::is_copy(new.id) {
+        state.iter_mut().try_for_each(lift_retention)?;
+    }
     let meta = rename(&mut state, new)?;
     // The state differs from that of the old cluster at this index, and so must the hash.
     let hash = stored::next_hash(&hash, std::slice::from_ref(&meta));
@@ -66,6 +70,20 @@ pub(crate) fn restore(
 
 const fn is_small(row: &Row) -> bool {
     !matches!(row.table, Table::History | Table::SentIndex | Table::HistoryIndex | Table::Exports)
+}
+
+/// A copy is made to look at old messages, which its retention would remove at once.
+fn lift_retention(row: &mut Row) -> Result<(), BackupError> {
+    let mut write = stored::write_of(row).map_err(damaged)?;
+    match &mut write {
+        Write::Meta(meta) => meta.space.retention = Retention::default(),
+        Write::Room(room) => room.space.retention = Retention::default(),
+        _ => return Ok(()),
+    }
+    if let Some(lifted) = stored::rows(0, &write).pop() {
+        *row = lifted;
+    }
+    Ok(())
 }
 
 /// Gives the state the new cluster's identity. Returns the changed row.

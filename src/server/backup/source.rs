@@ -7,8 +7,8 @@ use super::manifest::{self, Counts, Header};
 use crate::chat::ids::ConversationId;
 use crate::chat::write::{Meta, Write};
 use crate::limits;
-use crate::store::Store;
 use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::{HistoryPin, Store};
 use crate::wire::stored;
 use bytes::Bytes;
 use futures::Stream;
@@ -35,6 +35,8 @@ pub(crate) struct Source {
     head: Header,
     step: Stage,
     state: std::vec::IntoIter<Row>,
+    /// Keeps retention from removing messages that the state still has.
+    pub(super) pin: Option<HistoryPin>,
 }
 
 enum Stage {
@@ -81,6 +83,7 @@ impl Source {
             head,
             step: Stage::Head,
             state: state.into_iter(),
+            pin: None,
         })
     }
 
@@ -100,6 +103,7 @@ impl Source {
                 let page = self.store.export(after, upto, limits::SNAPSHOT_PAGE).await?;
                 let Some((rows, place)) = page else {
                     self.step = Stage::State;
+                    drop(self.pin.take());
                     return Ok(Some(self.state_piece()?));
                 };
                 self.step = Stage::History(Some(place));

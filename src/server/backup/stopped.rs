@@ -18,14 +18,34 @@ use std::sync::Arc;
 /// # Errors
 /// The store cannot be read, or the cluster is not founded yet.
 pub(crate) async fn of_stopped(store: Arc<dyn Store>) -> Result<Source, BackupError> {
-    let (mut replica, _) = Replica::load(Arc::clone(&store), Hub::default(), String::new()).await?;
+    catch_up_and_back_up(store, false).await
+}
+
+/// Like [`of_stopped`], but a poison entry ends the backup instead of failing it.
+pub(crate) async fn up_to_poison(store: Arc<dyn Store>) -> Result<Source, BackupError> {
+    catch_up_and_back_up(store, true).await
+}
+
+async fn catch_up_and_back_up(
+    store: Arc<dyn Store>,
+    ends_at_poison: bool,
+) -> Result<Source, BackupError> {
+    let (mut replica, state) =
+        Replica::load(Arc::clone(&store), Hub::default(), String::new()).await?;
     let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
     let mut from = next(replica.checkpoint().applied);
     let to = next(store.committed().min(store.bounds().last));
     while from < to {
         let until = to.min(from + limits::APPLY_ENTRIES as u64);
         let entries = store.read(from, until).await?;
-        replica.apply(entries.into_iter().map(committed).collect::<Result<_, _>>()?).await?;
+        let applied =
+            replica.apply(entries.into_iter().map(committed).collect::<Result<_, _>>()?).await;
+        if ends_at_poison && state.integrity().poison().is_some() {
+            // The entry may have changed a part of the state in memory.
+            replica.reload().await?;
+            break;
+        }
+        applied?;
         from = until;
     }
     store.persist().await?;

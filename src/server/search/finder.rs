@@ -96,7 +96,7 @@ impl Finder {
         let Some(((at_ms, id), mut place)) = self.places.pop_last() else { return Ok(false) };
         let user = self.order.user;
         // The user may have left the conversation since the last step.
-        let Ok(first) = self.state.read(|r| readable_from(&r.state, user, id)) else {
+        let Ok(first) = self.state.read(|r| kept_from(&r.state, user, id)) else {
             return Ok(true);
         };
         let first = first.max(1);
@@ -178,7 +178,7 @@ impl Finder {
             // The user may have left a conversation since these were found.
             self.state.read(|r| {
                 ready.retain(|run| {
-                    let first = readable_from(&r.state, user, run.conversation);
+                    let first = kept_from(&r.state, user, run.conversation);
                     first.is_ok_and(|first| run.first_seq >= first)
                 });
             });
@@ -219,6 +219,11 @@ fn place(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), Place) {
     let at_ms = if at_ms == 0 { u64::MAX } else { at_ms };
     let step = limits::SEARCH_FIRST_STEP;
     ((at_ms, listed.id()), Place { to, step, is_ordered, is_begun: false })
+}
+
+/// Seq of the first message that a user may read, and that retention has not removed.
+fn kept_from(state: &State, user: UserId, id: ConversationId) -> Result<u64, Refusal> {
+    Ok(readable_from(state, user, id)?.max(state.removed_upto(id) + 1))
 }
 
 /// Seq of the first message of a conversation that a user may read.

@@ -332,7 +332,7 @@ impl Delivery {
     }
 
     /// Whether everything known was pushed.
-    #[cfg(test)]
+    #[must_use]
     pub(super) fn is_caught_up(&self) -> bool {
         self.scan.is_none() && self.lagging.is_empty()
     }

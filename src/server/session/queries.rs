@@ -6,6 +6,7 @@ use crate::chat::ids::{ConversationId, DeviceId, MessageId, UserId};
 use crate::chat::message::Run;
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
+use crate::chat::space::placeholders;
 use crate::chat::write::User;
 use crate::limits;
 use crate::server::context::{ServerContext, lock};
@@ -50,7 +51,7 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
         Query::Applied(index) => QueryResult::Applied(ctx.node.wait_applied(index, CATCH_UP).await),
         Query::Page(wanted) => {
             let conversation = wanted.conversation;
-            let pages = page(&*ctx.store, wanted).await;
+            let pages = kept_page(&*ctx.store, &ctx.setup.state, wanted).await;
             QueryResult::Page(conversation, pages.map_err(failed))
         }
         Query::Outcomes { device, from, to } => {
@@ -61,13 +62,18 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
         Query::History(user, fetch) => QueryResult::Request(fetched(&ctx, user, fetch).await),
         Query::Message { request, conversation, message, user, first } => {
             let found = seq_of(&ctx, conversation, message).await;
-            QueryResult::Request(match found.filter(|seq| *seq >= first) {
+            let removed = ctx.setup.state.read(|r| r.state.removed_upto(conversation));
+            QueryResult::Request(match found.filter(|seq| *seq >= first && *seq > removed) {
                 Some(seq) => {
                     let (from, to, current) = (seq, seq, false);
                     fetched(&ctx, user, Fetch { request, conversation, from, to, current }).await
                 }
                 None => refusal(request, Refusal::NoSuchMessage, ""),
             })
+        }
+        Query::IrcAccess { request, user } => {
+            let access = crate::server::irc::access(&ctx, user);
+            QueryResult::Request(client::encode_server(&ServerMsg::IrcAccess { request, access }))
         }
         Query::Certify { request, user, device } => {
             QueryResult::Request(client::encode_server(&certify(&ctx, request, user, device)))
@@ -153,7 +159,9 @@ async fn verify(
     may_try(ctx, peer, name)?;
     barrier(ctx).await?;
     let known = ctx.setup.state.read(|r| r.state.user_named(name).cloned());
-    let hash = known.as_ref().map(|user| user.password_hash.clone());
+    // Bots have no password.
+    let hash =
+        known.as_ref().map(|user| user.password_hash.clone()).filter(|hash| !hash.is_empty());
     let right = is_right(ctx, peer, password, hash).await?;
     note(ctx, peer, name, right);
     let proven =
@@ -162,14 +170,14 @@ async fn verify(
 }
 
 /// Fails if this name and address must wait before another attempt.
-fn may_try(ctx: &ServerContext, peer: IpAddr, name: &UserName) -> Result<(), Failure> {
+pub(crate) fn may_try(ctx: &ServerContext, peer: IpAddr, name: &UserName) -> Result<(), Failure> {
     match lock(&ctx.throttle).wait(name.as_str(), peer, Instant::now()) {
         Some(wait) => Err(Failure::Busy(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))),
         None => Ok(()),
     }
 }
 
-async fn is_right(
+pub(crate) async fn is_right(
     ctx: &ServerContext,
     peer: IpAddr,
     password: String,
@@ -178,7 +186,7 @@ async fn is_right(
     ctx.passwords.verify(peer, password, hash).await.map_err(|_| Failure::Busy(BUSY_RETRY_AFTER_MS))
 }
 
-fn note(ctx: &ServerContext, peer: IpAddr, name: &UserName, right: bool) {
+pub(crate) fn note(ctx: &ServerContext, peer: IpAddr, name: &UserName, right: bool) {
     let mut throttle = lock(&ctx.throttle);
     if right {
         throttle.passed(name.as_str(), peer);
@@ -211,6 +219,38 @@ async fn new_password(
     let password_hash = ctx.passwords.hash(peer, wanted.new).await;
     let password_hash = password_hash.map_err(|_| Failure::Busy(BUSY_RETRY_AFTER_MS))?;
     Ok(PasswordChange::Hashed { passwords: known.passwords, password_hash })
+}
+
+/// Like [`page`], but removed messages are skipped with a placeholder for the last one. Clients
+/// that do not know placeholders fetch the others.
+async fn kept_page(
+    store: &dyn Store,
+    state: &StateReader,
+    wanted: PageRequest,
+) -> Result<(Vec<Bytes>, u64), StoreError> {
+    let read = page(store, wanted).await;
+    // Only now, because messages may have been removed during the read.
+    let removed = state.read(|r| r.state.removed_upto(wanted.conversation));
+    if removed < wanted.from {
+        return read;
+    }
+    let runs = vec![placeholder(state, wanted.conversation, (removed, removed))];
+    Ok((vec![client::encode_server(&ServerMsg::Push { runs, index: 0 })], removed))
+}
+
+fn placeholder(state: &StateReader, conversation: ConversationId, seqs: (u64, u64)) -> Run {
+    let (cluster, at_ms) = state.read(|r| (r.state.meta().cluster, r.state.meta().last_at_ms));
+    placeholders(cluster, conversation, seqs, at_ms)
+}
+
+/// The outcome of a message that retention has removed. It was committed; its place is exact only
+/// if the device's later removed messages directly followed it.
+fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
+    let last = state.read(|r| Some(r.state.sent(device, 0)?.space.last_removed))?;
+    let first_seq = last.seq.saturating_sub(last.number.checked_sub(number)?).max(1);
+    let (conversation, at_ms) = (last.conversation, last.at_ms);
+    let outcome = Outcome::Committed { conversation, first_seq, at_ms };
+    Some(OutcomeRun { first_number: number, count: 1, outcome })
 }
 
 /// Reads messages from the store. Returns each value as a push, and the last seq they cover.
@@ -265,7 +305,9 @@ pub(in crate::server) async fn outcomes(
                 let sent = r.state.sent(device, 0);
                 sent.and_then(|sent| session::unplaced(sent, next, next).pop())
             });
-            let Some(run) = unplaced else { break };
+            let Some(run) = unplaced.or_else(|| removed_outcome(state, device, next)) else {
+                break;
+            };
             runs.push(run);
             next += 1;
             continue;
@@ -318,6 +360,13 @@ pub(in crate::server) async fn history(
         store.history(fetch.conversation, from, to, limits::PAGE_BYTES).await
     } else {
         Ok(Vec::new())
+    };
+    let removed = state.read(|r| r.state.removed_upto(fetch.conversation)).min(to);
+    let values = if from <= removed {
+        let seqs = (from, removed.min(from + limits::FETCH_MESSAGES - 1));
+        Ok(vec![(from, stored::encode_runs(&[placeholder(state, fetch.conversation, seqs)], 0))])
+    } else {
+        values
     };
     let encoded =
         values.and_then(|values| client::encode_history(page, &values).map_err(unreadable));

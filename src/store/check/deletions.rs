@@ -74,12 +74,13 @@ impl Deletions {
             message.id == deletion.message && may_delete
         };
         let message = self.messages.get(&key(deletion.message)).filter(is_meant);
-        let edits = self.edits.get(&key(deletion.message)).into_iter().flatten();
-        let edits = edits.filter(|edit| message.is_some_and(|message| is_edited_by(message, edit)));
-        let edits: Vec<MessageId> = edits.map(|edit| edit.id).collect();
-        if message.is_some() && self.clear(deletion.message) {
-            for edit in edits {
-                self.clear(edit);
+        let author = message.map(|message| message.author);
+        let author = author.filter(|_| self.clear(deletion.message));
+        for edit in self.edits.get(&key(deletion.message)).cloned().unwrap_or_default() {
+            let is_by_author = author.is_none_or(|author| edit.sender == author);
+            let may_delete = deletion.may_delete(edit.conversation, edit.sender);
+            if edit.message == deletion.message && is_by_author && may_delete {
+                self.clear(edit.id);
             }
         }
     }

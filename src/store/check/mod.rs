@@ -5,13 +5,15 @@ mod deletions;
 mod exports;
 mod print;
 mod rows;
+mod seqs;
 mod survey;
 #[cfg(test)]
 mod tests;
 mod verify;
 
 pub(crate) use exports::Exports;
-pub(crate) use rows::{contradiction, last_seqs};
+pub(crate) use rows::contradiction;
+pub(crate) use seqs::Seqs;
 pub(crate) use survey::{Survey, survey};
 pub(crate) use verify::Replay;
 
@@ -166,22 +168,27 @@ fn follow(
     report: &mut Report,
     state: &State,
 ) -> Result<verify::History, StoreError> {
-    let (mut history, mut after) = (verify::History::default(), None);
+    let (mut history, mut after) = (verify::History::new(state), None);
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
     while let Some((rows, place)) = left.export(after, applied.index)? {
         after = Some(place);
         for row in rows {
             match row.table {
                 Table::Exports => {
-                    history.told(&row).map_err(tables::unreadable)?;
+                    history.told(&row)?;
                     continue;
                 }
-                Table::History => history.row(&row),
+                Table::History => history.row(&row)?,
                 _ => continue,
             }
             for run in stored::decode_runs(row.value).map_err(tables::unreadable)?.0 {
-                report.messages += run.count();
                 history.take(&run);
+                // A row with later messages keeps the places of removed ones.
+                let first = state.removed_upto(run.conversation) + 1;
+                let places = run.bodies.iter().zip(run.first_seq..first);
+                let gone = places.take_while(|(body, _)| body.is_deleted()).count();
+                let run = run.part(gone, usize::MAX);
+                report.messages += run.count();
                 print::run(out, state, &run, true)?;
             }
         }

@@ -1,6 +1,5 @@
 //! Checks the rows of the small state against one another. Loading them would hide some mistakes.
 
-use crate::chat::ids::ConversationId;
 use crate::chat::state::State;
 use crate::chat::write::Write;
 
@@ -38,18 +37,10 @@ pub(crate) fn contradiction(state: &State, row: &Write) -> Option<String> {
     }
 }
 
-/// All conversations and rooms, each with the seq at which its history must end.
-pub(crate) fn last_seqs(state: &State) -> impl Iterator<Item = (ConversationId, u64)> {
-    state.rows().filter_map(|row| match row {
-        Write::Conversation(direct) => Some((direct.id, direct.last_seq)),
-        Write::Room(room) => Some((room.id, room.last_seq)),
-        _ => None,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::ids::ConversationId;
     use crate::chat::write::Room;
     use crate::store::samples::Sample;
 
@@ -87,7 +78,12 @@ mod tests {
         sample.send(&["one"]);
         sample.room();
         sample.post(&["two"]);
-        let ends: Vec<_> = last_seqs(&sample.state).map(|(id, last)| (id.0, last)).collect();
+        let ends: Vec<_> = sample
+            .state
+            .histories()
+            .map(|(id, last, _)| (id, last))
+            .map(|(id, last)| (id.0, last))
+            .collect();
         assert_eq!(ends, [(1, 1), (2, 4)]);
     }
 }

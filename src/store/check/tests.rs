@@ -242,3 +242,27 @@ async fn what_does_not_fit_in_a_database_is_found() {
         assert!(broken.contains(found), "{collection} {filter}: {broken}");
     }
 }
+
+#[tokio::test]
+async fn messages_may_be_missing_only_below_the_cut() {
+    use crate::store::{Removals, Sweeper};
+    for (swept, broken) in [(0, None), (2, None), (3, None), (4, Some("has no seq 4"))] {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("data");
+        let (store, mut sample) = (embedded::open(&dir, 1, None).unwrap(), Sample::new());
+        let mut steps = vec![sample.found()];
+        steps.extend([["a", "b"], ["c", "d"], ["e", "f"]].map(|texts| sample.send(&texts)));
+        let mut other = sample.clone();
+        other.cut(|_, _| swept);
+        steps.push(sample.cut(|_, _| 3));
+        let commands: Vec<_> = steps.iter().map(|step| step.commands.clone()).collect();
+        crate::store::samples::take_all(&store, steps).await;
+        Sweeper::default().sweep(&store, &Removals::of(&other.state)).await.unwrap();
+        store.close().await.unwrap();
+        drop(store);
+        let decode = |e: &LogEntry| Ok((1000 + e.id.index, commands[e.id.index as usize].clone()));
+        let report = check(&DataLocation::Directory(dir), &mut io::sink(), &decode, true).unwrap();
+        assert_eq!(report.replay, Some(Replay::Whole));
+        assert_eq!(report.broken, broken.map(|what| format!("conversation 1 {what}")));
+    }
+}

@@ -3,13 +3,13 @@
 
 use super::deletions::Deletions;
 use super::exports::Exports;
-use super::{Decode, StoreSummary, last_seqs};
-use crate::chat::ids::ConversationId;
+use super::{Decode, Seqs, StoreSummary};
 use crate::chat::message::Run;
 use crate::chat::state::State;
-use crate::store::StoreError;
 use crate::store::record::{LogBounds, LogEntry, Row, Table};
-use crate::wire::{WireError, stored};
+use crate::store::tables::unreadable;
+use crate::store::{Removals, StoreError};
+use crate::wire::stored;
 use std::collections::BTreeMap;
 
 /// The first inconsistency between the log, its bounds and the checkpoint.
@@ -47,10 +47,10 @@ pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<u64, LogEntry>) -> Opt
 /// Checks the history of every conversation for missing seqs.
 #[derive(Default)]
 pub(super) struct History {
-    next: BTreeMap<ConversationId, u64>,
+    seqs: Seqs,
     exports: Exports,
     digest: Digest,
-    broken: Option<String>,
+    removals: Removals,
 }
 
 /// A hash of history rows, ordered by entry and conversation.
@@ -58,46 +58,43 @@ pub(super) struct History {
 struct Digest(blake3::Hasher);
 
 impl Digest {
-    fn take(&mut self, row: &Row) {
+    fn take(&mut self, row: Row, removals: &Removals) -> Result<(), StoreError> {
+        let Some(row) = removals.comparable(row)? else { return Ok(()) };
         for part in [&row.key, &row.value] {
             self.0.update(&(part.len() as u64).to_be_bytes());
             self.0.update(part);
         }
+        Ok(())
     }
 }
 
 impl History {
+    pub(super) fn new(state: &State) -> Self {
+        Self { removals: Removals::of(state), ..Self::default() }
+    }
+
     /// Adds the next row, in export order.
-    pub(super) fn row(&mut self, row: &Row) {
-        self.digest.take(row);
+    pub(super) fn row(&mut self, row: &Row) -> Result<(), StoreError> {
+        self.digest.take(row.clone(), &self.removals)
     }
 
     /// Adds the next row of exports to another cluster, in export order.
     ///
     /// # Errors
     /// If the row cannot be decoded.
-    pub(super) fn told(&mut self, row: &Row) -> Result<(), WireError> {
-        self.row(row);
-        self.exports.take(row)
+    pub(super) fn told(&mut self, row: &Row) -> Result<(), StoreError> {
+        self.row(row)?;
+        self.exports.take(row).map_err(unreadable)
     }
 
     /// Adds the next messages of a conversation.
     pub(super) fn take(&mut self, run: &Run) {
-        let next = self.next.entry(run.conversation).or_insert(1);
-        if run.first_seq != *next && self.broken.is_none() {
-            self.broken = Some(format!("conversation {} has no seq {next}", run.conversation));
-        }
-        *next = run.last_seq() + 1;
+        self.seqs.take(run);
     }
 
     /// The first inconsistency within the history, or between it and the state.
     pub(super) fn end(&self, state: &State) -> Option<String> {
-        let mut short = last_seqs(state).filter_map(|(id, last)| {
-            let has = self.next.get(&id).map_or(0, |next| next.saturating_sub(1));
-            (has != last).then(|| format!("conversation {id} ends at seq {has}, not {last}"))
-        });
-        let short = short.next();
-        self.broken.clone().or(short).or_else(|| self.exports.end(state))
+        self.seqs.end(state).or_else(|| self.exports.end(state))
     }
 }
 
@@ -145,7 +142,7 @@ pub(super) fn replay(
     }
     let mut digest = Digest::default();
     for row in told {
-        digest.take(&deletions.carried_out(row)?);
+        digest.take(deletions.carried_out(row)?, &history.removals)?;
     }
     let broken = if hash != head.checkpoint.hash {
         Some(format!("the rolling hash at entry {} is not what the log makes", applied.index))

@@ -9,7 +9,7 @@ use crate::store::samples::{EAST, SECRET, Sample, take_all};
 use crate::wire::stored;
 
 /// Checks that no text is left, and that the exports have the hashes that they had.
-async fn check(store: &dyn Store, sample: &Sample) {
+pub(super) async fn check(store: &dyn Store, sample: &Sample) {
     let has_secret = |value: &[u8]| value.windows(SECRET.len()).any(|w| w == SECRET.as_bytes());
     for row in exported(store, None).await {
         assert!(!has_secret(&row.value), "in {:?}", row.table);

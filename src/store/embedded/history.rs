@@ -41,7 +41,8 @@ impl History {
         let runs = db.keyspace(&format!("history-{generation}"), || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(HISTORY_MEMTABLE)
-                .with_kv_separation(Some(KvSeparationOptions::default()))
+                // Any file of long values is rewritten once enough of them are removed.
+                .with_kv_separation(Some(KvSeparationOptions::default().age_cutoff(1.0)))
         });
         let index = db.keyspace(&format!("index-{generation}"), || {
             KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE)

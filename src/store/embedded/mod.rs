@@ -25,6 +25,7 @@ mod layered;
 mod log;
 #[cfg(test)]
 mod memory_use;
+mod reclaim;
 mod records;
 mod recover;
 mod state;
@@ -38,7 +39,7 @@ use super::deletions::{self, Received};
 use super::disk::{Disk, DiskRoom, Gauge};
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, Page};
-use super::{EditPlace, Identity, Matches, OnDurable, Store, StoreError};
+use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
@@ -65,6 +66,7 @@ struct Inner {
     lock: Mutex<Option<dir::Lock>>,
     gauge: Gauge,
     received: Received,
+    upkeep: Upkeep,
     /// Damage found while reading; [`Store::failed`] reports it.
     damage: watch::Sender<Option<String>>,
 }
@@ -222,7 +224,9 @@ impl Store for Embedded {
         if let Some(applied) = checkpoint.applied {
             self.inner.log.wait_durable(applied.index).await?;
         }
-        let rows = deletions::table_rows(self, &writes, rows).await?;
+        let changes = deletions::changes_in(&writes);
+        let _rewriting = self.upkeep().commit(&changes).await;
+        let rows = deletions::table_rows(self, &writes, &changes, rows).await?;
         if !self.inner.state.has_room() {
             self.blocking(|inner| {
                 inner.state.wait_for_room();
@@ -330,10 +334,24 @@ impl Store for Embedded {
     }
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
+        let _rewriting = self.upkeep().install().await;
         let received = self.inner.received.take();
         let (_, cleared) = deletions::carry_out(self, &received, Vec::new()).await?;
         let cleared: Vec<Row> = cleared.into_iter().map(|cleared| cleared.row).collect();
         self.blocking(move |inner| inner.state.install(checkpoint, &state, &cleared)).await
+    }
+
+    fn upkeep(&self) -> &Upkeep {
+        &self.inner.upkeep
+    }
+
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        self.blocking(move |inner| inner.state.remove(&removal)).await
+    }
+
+    async fn reclaim(&self) -> Result<bool, StoreError> {
+        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        self.blocking(move |inner| inner.state.reclaim(free)).await
     }
 
     fn log_bytes(&self) -> u64 {

@@ -85,6 +85,7 @@ fn open_locked(
             damage: Default::default(),
             gauge: Gauge::start(dir)?,
             received: Default::default(),
+            upkeep: Default::default(),
         }),
     })
 }

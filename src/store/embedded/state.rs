@@ -7,13 +7,13 @@
 //! checkpoint is in `state`, the history keyspaces must reach at least as far as it says.
 
 use super::history::{History, key_of};
-use super::journal;
 use super::layered::BufferedTables;
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
+use super::{journal, reclaim};
 use crate::limits::WRITE_BUFFER_SYNC;
 use crate::store::record::{Checkpoint, LogId, Row, Table};
 use crate::store::tables::{Tables, is_small};
-use crate::store::{StoreError, files, tables};
+use crate::store::{Removal, StoreError, files, tables};
 use crate::wire::stored;
 use bytes::Bytes;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
@@ -60,6 +60,8 @@ struct StateShared {
     buffer: WriteBuffer,
     /// Held during every change of the tables.
     changing: Mutex<()>,
+    /// Held while the history is compacted, which must end before its keyspaces do.
+    compacting: Mutex<()>,
     /// The last entry applied at the last sync.
     synced: Mutex<Option<LogId>>,
     dir: PathBuf,
@@ -165,6 +167,7 @@ impl StateStore {
             open: RwLock::new(Some(open)),
             buffer: WriteBuffer::new(checkpoint),
             changing: Mutex::new(()),
+            compacting: Mutex::new(()),
             synced: Mutex::new(None),
             dir: dir.to_owned(),
         });
@@ -312,13 +315,42 @@ impl StateStore {
         *shared.synced() = checkpoint.applied;
         shared.buffer.replaced(checkpoint);
         drop(changing);
-        old.map_or(Ok(()), |old| shared.with(|open| old.delete(&open.db)))
+        let Some(old) = old else { return Ok(()) };
+        let _compacting = shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
+        shared.with(|open| old.delete(&open.db))
+    }
+
+    /// See [`crate::store::Store::remove`].
+    pub(super) fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
+        if removal.keys.is_empty() && removal.cleared.is_empty() {
+            return Ok(());
+        }
+        // The buffer may have one of the rows, as a deletion has left it.
+        self.shared.buffer.flush()?;
+        self.shared.with(|open| {
+            let mut batch = open.db.batch();
+            removal.cleared.iter().for_each(|cleared| open.history.put(&mut batch, &cleared.row));
+            for (table, key) in &removal.keys {
+                batch.remove(open.history.keyspace(*table), key_of(number(*table), key));
+            }
+            batch.commit().map_err(failed)
+        })
+    }
+
+    /// See [`crate::store::Store::reclaim`]. The disk has `free` bytes.
+    pub(super) fn reclaim(&self, free: u64) -> Result<bool, StoreError> {
+        let shared = &self.shared;
+        let _compacting = shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
+        let (state, history) =
+            shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
+        reclaim::compact(&state, (history.runs(), &history.index), free)
     }
 
     /// Makes everything durable and stops the threads.
     pub(in crate::store) fn close(&self) -> Result<(), StoreError> {
         let written = self.shared.buffer.flush();
         self.end();
+        let _compacting = self.shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
         let open = self.shared.open.write().unwrap_or_else(PoisonError::into_inner).take();
         let synced = open.map_or(Ok(()), |open| open.db.persist(PersistMode::SyncAll));
         written.and(synced.map_err(failed))

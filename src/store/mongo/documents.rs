@@ -2,7 +2,7 @@
 //! conversation, cursor, room and member. `entry` is the log index that changed the document last.
 
 use super::fields::{self, FieldReader, date, hex, int};
-use super::{links, rooms};
+use super::{accounts, links, rooms, space};
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
@@ -129,6 +129,7 @@ pub(super) fn document(
         Write::RoomMember(member) => (fields::MEMBERS, rooms::member(member, names)),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     };
+    space::put(&mut document, write);
     document.insert("entry", int(entry));
     Some((collection, document))
 }
@@ -174,6 +175,7 @@ fn user(user: &User) -> Document {
         "password_hash": &user.password_hash,
         "registered_at": date(user.registered_at_ms),
         "passwords": int(user.passwords),
+        "account": accounts::account(&user.account),
     }
 }
 
@@ -189,6 +191,8 @@ fn device(device: &Device, names: &Directory) -> Document {
         "session": device.session.to_string(),
         "seen_at": date(device.seen_at_ms),
         "revoked": device.revoked,
+        "replayed": int(device.replayed),
+        "token": device.token.as_deref().map(accounts::token),
     }
 }
 
@@ -283,7 +287,9 @@ pub(super) fn write_of(collection: &'static str, document: &Document) -> Result<
             name: UserName::exact(read.text("name")?).map_err(|_| read.bad("name"))?,
             password_hash: read.text("password_hash")?.to_owned(),
             registered_at_ms: read.date("registered_at")?,
+            space: space::read_user(&read)?,
             passwords: if read.has("passwords") { read.number("passwords")? } else { 0 },
+            account: accounts::read_account(&read)?,
         })),
         fields::DEVICES => read_device(&read),
         fields::CONVERSATIONS => read_conversation(&read),
@@ -312,6 +318,7 @@ fn read_cluster(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         last_at_ms: read.date("last_at")?,
         began_ms: if read.has("began_at") { read.date("began_at")? } else { 0 },
         former: if read.has("former") { former(read)? } else { Vec::new() },
+        space: space::read_cluster(read)?,
         registration: read_registration(read)?,
         invitations: if read.has("invitations") { invitations(read)? } else { Vec::new() },
     }))
@@ -353,6 +360,8 @@ fn read_device(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         session: if attached { read.id("session", LoginId::parse)? } else { LoginId::default() },
         seen_at_ms: if attached { read.date("seen_at")? } else { 0 },
         revoked: fields::flag(read.document, "revoked"),
+        replayed: if read.has("replayed") { read.number("replayed")? } else { 0 },
+        token: accounts::read_token(read)?,
     }))
 }
 
@@ -374,6 +383,7 @@ fn read_conversation(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         last_seq: read.number("last_seq")?,
         last_at_ms: if read.has("last_at") { read.date("last_at")? } else { 0 },
         trail: links::read_trail(read)?,
+        space: space::read_history(read)?,
     }))
 }
 
@@ -390,6 +400,7 @@ fn read_sends(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         last_number: read.number("last_number")?,
         refusals: refusals.ok_or_else(|| read.bad("refusals"))?,
         unplaced: read_unplaced(read)?,
+        space: space::read_device(read)?,
     }))
 }
 

@@ -6,6 +6,7 @@ use super::exports;
 use super::fence;
 use super::fields::{EXPORTS, FieldReader, HASHES, MESSAGES, WRITTEN, int};
 use super::messages::{self, MessagePosition};
+use super::retention::are_removed;
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::message::{KIND_EDIT, Run};
@@ -87,7 +88,26 @@ pub(super) async fn history(
         head.append(&mut found);
         found = head;
     }
-    Ok((values(&found, counts.upto, to, max_bytes)?, cut))
+    let error = match values(&found, counts.upto, to, max_bytes) {
+        Ok(page) => return Ok((page, cut)),
+        Err(error) => error,
+    };
+    // The page ends before a value that is partly removed, or begins after it.
+    let parts: Vec<_> = found.chunk_by(|a, b| a.get("first") == b.get("first")).collect();
+    let mut whole = 0;
+    for value in parts {
+        if messages::runs(value).is_ok() {
+            whole += value.len();
+        } else if !are_removed(db, value).await? {
+            break;
+        } else if let (0, Some(last)) = (whole, value.last()) {
+            let rest = (messages::place(last)?.seq + 1, to);
+            return Box::pin(history(db, counts, conversation, rest, max_bytes)).await;
+        } else {
+            return Ok((values(&found[..whole], counts.upto, to, max_bytes)?, true));
+        }
+    }
+    Err(error)
 }
 
 /// Detects the end of a page: the first document of a new value after the page is full.
@@ -334,7 +354,7 @@ pub(super) async fn export(
     })
     .await?;
     // Only entries that are complete in both collections.
-    pages(messages, told, after, end.min(told_end))
+    pages(db, messages, told, after, end.min(told_end)).await
 }
 
 /// Documents by log index.
@@ -372,17 +392,21 @@ async fn entries(
     Ok((all, end.unwrap_or(u64::MAX)))
 }
 
-fn pages(
-    messages: Entries,
+async fn pages(
+    db: &Db,
+    mut messages: Entries,
     told: Entries,
     after: Option<(u64, ConversationId)>,
     end: u64,
 ) -> Result<Option<Page>, StoreError> {
     let mut all: BTreeMap<(u64, ConversationId), Vec<Row>> = BTreeMap::new();
-    for (entry, documents) in messages.into_iter().take_while(|(entry, _)| *entry <= end) {
+    messages.retain(|entry, _| *entry <= end);
+    for (entry, documents) in messages {
         for (conversation, documents) in messages::by_conversation(documents)? {
             if Some((entry, conversation)) > after {
-                all.insert((entry, conversation), messages::rows(&documents, entry)?);
+                let rows = messages::rows(&documents, entry);
+                let is_gone = rows.is_err() && are_removed(db, &documents).await?;
+                all.insert((entry, conversation), if is_gone { Vec::new() } else { rows? });
             }
         }
     }

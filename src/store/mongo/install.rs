@@ -93,8 +93,8 @@ impl Flush {
         let _quiet = self.names.lock().await;
         applied::set(&self.db, &self.lease, doc! { "importing": true }).await?;
         self.forget_import().await?;
-        // Without messages there are no exports either.
-        let empty = self.db.one(MESSAGES, doc! {}, doc! {}).await?.is_none();
+        let empty = self.db.one(MESSAGES, doc! {}, doc! {}).await?.is_none()
+            && self.db.one(EXPORTS, doc! {}, doc! {}).await?.is_none();
         let how = if all && !empty { Install::Replace } else { Install::InPlace };
         importing.set(Import { how, since: self.lease.number(), anew: all });
         Ok(())

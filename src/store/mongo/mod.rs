@@ -7,6 +7,7 @@
 //! write, `fence` prevents late copies of a write from undoing newer ones, `writer` writes the log,
 //! and `flush` writes the state behind the commits.
 
+mod accounts;
 mod applied;
 mod aside;
 mod db;
@@ -26,8 +27,10 @@ mod messages;
 mod owner;
 mod primary;
 mod read;
+mod retention;
 mod rooms;
 mod schema;
+mod space;
 mod state;
 #[cfg(test)]
 mod tap;
@@ -45,7 +48,7 @@ pub(super) use inspect::open_stopped;
 use super::deletions::{Cleared, Received, carry_out, changes_in, changes_in_rows};
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, NewestMatches, Page};
-use super::{EditPlace, Identity, Matches, OnDurable, Store, StoreError};
+use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
@@ -73,6 +76,7 @@ pub(crate) struct Mongo {
     flush: Arc<Flush>,
     importing: Importing,
     received: Received,
+    upkeep: Upkeep,
     identity: Mutex<Identity>,
     hints: Arc<Mutex<Hints>>,
     beat: Mutex<Option<JoinHandle<()>>>,
@@ -170,6 +174,7 @@ impl Mongo {
             flush,
             importing: Importing::default(),
             received: Received::default(),
+            upkeep: Upkeep::default(),
             identity: Mutex::new(owner::identity(node)?),
             hints,
             beat,
@@ -333,7 +338,9 @@ impl Store for Mongo {
         writes: Vec<Write>,
         rows: Vec<Row>,
     ) -> Result<(), StoreError> {
-        let (rows, cleared) = carry_out(self, &changes_in(&writes), rows).await?;
+        let changes = changes_in(&writes);
+        let _rewriting = self.upkeep().commit(&changes).await;
+        let (rows, cleared) = carry_out(self, &changes, rows).await?;
         self.clear(&cleared).await?;
         self.flush.state.commit(checkpoint, writes, rows).await
     }
@@ -480,9 +487,18 @@ impl Store for Mongo {
     }
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
+        let _rewriting = self.upkeep().install().await;
         let (_, cleared) = carry_out(self, &self.received.take(), Vec::new()).await?;
         self.clear(&cleared).await?;
         self.flush.install(&self.importing, checkpoint, &state).await
+    }
+
+    fn upkeep(&self) -> &Upkeep {
+        &self.upkeep
+    }
+
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        self.flush.remove(&removal).await
     }
 
     fn log_bytes(&self) -> u64 {

@@ -1,7 +1,7 @@
 //! Documents of rooms and their members, which people can read and query.
 
 use super::documents::Directory;
-use super::fields::{FieldReader, date, hex, int, ints};
+use super::fields::{FieldReader, date, flag, hex, int, ints};
 use crate::chat::ids::{ChangeId, ConversationId, UserId};
 use crate::chat::name::RoomName;
 use crate::chat::note::{role_of_word, role_word};
@@ -22,6 +22,10 @@ pub(super) fn room(room: &Room) -> Document {
         "moderated": room.moderated,
         "default": room.default,
         "archived": room.archived,
+        "open_topic": room.open_topic,
+        "created_at": (room.created_at_ms != 0).then(|| date(room.created_at_ms)),
+        "topic_by": room.topic_set.map(|(user, _)| user.to_string()),
+        "topic_at": room.topic_set.map(|(_, at_ms)| date(at_ms)),
         "shared_from": room.shared_from.map(int),
         "last_seq": int(room.last_seq),
         "last_at": (room.last_at_ms != 0).then(|| date(room.last_at_ms)),
@@ -51,6 +55,12 @@ pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
         moderated: read.flag("moderated")?,
         default: read.flag("default")?,
         archived: read.flag("archived")?,
+        open_topic: flag(read.document, "open_topic"),
+        created_at_ms: if read.has("created_at") { read.date("created_at")? } else { 0 },
+        topic_set: match read.has("topic_by") {
+            true => Some((read.id("topic_by", UserId::parse)?, read.date("topic_at")?)),
+            false => None,
+        },
         shared_from: read.has("shared_from").then(|| read.number("shared_from")).transpose()?,
         version: read.number("version")?,
         last_seq: read.number("last_seq")?,
@@ -60,6 +70,7 @@ pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
         all_mentions: read.numbers("all_mentions")?,
         shared: read.numbers("shared")?,
         original: read.has("original").then(|| read_original(read)).transpose()?,
+        space: super::space::read_history(read)?,
     })
 }
 
@@ -96,6 +107,7 @@ pub(super) fn member(member: &RoomMember, names: &Directory) -> Document {
         "user_name": names.name(member.user),
         "role": role_word(member.role),
         "notify": notify_word(member.notify),
+        "voiced": member.voiced,
         "since": int(member.since),
         "visible_from": int(member.visible_from),
         "delivered": int(member.delivered),
@@ -123,6 +135,7 @@ pub(super) fn read_member(read: &FieldReader<'_>) -> Result<RoomMember, StoreErr
         user: read.id("user", UserId::parse)?,
         role: read.id("role", role_of_word)?,
         notify: read.id("notify", notify_of_word)?,
+        voiced: flag(read.document, "voiced"),
         since: read.number("since")?,
         visible_from: read.number("visible_from")?,
         delivered: read.number("delivered")?,

@@ -8,3 +8,4 @@ mod killed;
 mod late;
 mod owner;
 mod people;
+mod retention;

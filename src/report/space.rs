@@ -1,0 +1,75 @@
+//! Retention and quotas in words and as JSON.
+
+use crate::chat::space::UNLIMITED;
+use crate::wire::space_status::SpaceStatus;
+use serde_json::{Value, json};
+
+/// A removal that takes less than this many seconds is not worth a word.
+const USUAL_LAG_S: u64 = 60;
+
+/// A size such as `1.5 MiB`.
+pub(crate) fn size(bytes: u64) -> String {
+    let units = [(1_u64 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
+    let (unit, name) = units.into_iter().find(|(unit, _)| bytes >= *unit).unwrap_or((1, "B"));
+    let number = format!("{:.1}", bytes as f64 / unit as f64);
+    format!("{} {name}", number.trim_end_matches(".0"))
+}
+
+/// An age as `--age` takes it: `90d`, or `forever`.
+pub(crate) fn age(seconds: u64) -> String {
+    if seconds == 0 || seconds == UNLIMITED {
+        return "forever".to_owned();
+    }
+    let mut units = [(86_400, 'd'), (3600, 'h'), (60, 'm')].into_iter();
+    let (unit, name) = units.find(|(unit, _)| seconds.is_multiple_of(*unit)).unwrap_or((1, 's'));
+    format!("{}{name}", seconds / unit)
+}
+
+/// For example `kept 90d, at most 2 GiB`.
+pub(crate) fn kept(max_age_s: u64, max_bytes: u64) -> String {
+    match (max_age_s, max_bytes) {
+        (_, 0) => format!("kept {}", age(max_age_s)),
+        (0 | UNLIMITED, _) => format!("kept up to {}", size(max_bytes)),
+        _ => format!("kept {}, at most {}", age(max_age_s), size(max_bytes)),
+    }
+}
+
+/// The line in `rustchat status`.
+pub(crate) fn line(space: &SpaceStatus) -> String {
+    let kept = kept(space.max_age_s, space.max_bytes);
+    let mut parts = vec![format!("messages: {}, {kept}", size(space.bytes))];
+    if space.rooms_with_retention > 0 {
+        parts.push(format!("rooms with their own retention: {}", space.rooms_with_retention));
+    }
+    if space.removed > 0 {
+        parts.push(format!("{} removed", space.removed));
+    }
+    if space.removal_lag_s > USUAL_LAG_S {
+        parts.push(format!("removal is {} min behind", space.removal_lag_s / 60));
+    }
+    if space.quota > 0 {
+        parts.push(format!("quota {}", size(space.quota)));
+    }
+    if space.users_near_quota > 0 {
+        parts.push(format!("users near their quota: {}", space.users_near_quota));
+    }
+    parts.join("; ")
+}
+
+/// A limit in JSON: `null` if there is none.
+pub(crate) fn limit(value: u64) -> Option<u64> {
+    (value != 0 && value != UNLIMITED).then_some(value)
+}
+
+pub(crate) fn document(space: &SpaceStatus) -> Value {
+    json!({
+        "bytes": space.bytes,
+        "max_age_s": limit(space.max_age_s),
+        "max_bytes": limit(space.max_bytes),
+        "quota_bytes": limit(space.quota),
+        "removal_lag_s": space.removal_lag_s,
+        "removed_messages": space.removed,
+        "rooms_with_retention": space.rooms_with_retention,
+        "users_near_quota": space.users_near_quota,
+    })
+}

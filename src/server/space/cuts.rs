@@ -1,0 +1,233 @@
+//! Finds the messages that are beyond a limit, the oldest of all conversations first.
+
+use super::{ROWS_PER_COMMAND, read};
+use crate::chat::ids::{ConversationId, DeviceId};
+use crate::chat::message::{KIND_NOTE, Run};
+use crate::chat::space::{
+    Adjustment, DeviceAdjustment, HistoryAdjustment, HistorySpace, LastRemoved, Retention,
+    counted_bytes,
+};
+use crate::chat::state::State;
+use crate::store::{Store, StoreError};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// Messages that one command removes at most, so that a long history shrinks while it is read.
+const MESSAGES_PER_COMMAND: u64 = 100_000;
+/// Bytes read from a conversation at a time. Each one in a command has such a page in memory.
+const PAGE_BYTES: usize = 32 << 10;
+/// A conversation is cut once a message is too old by a hundredth of the age, or by this many
+/// milliseconds. Else each message would get a log entry of its own.
+const AGE_SLACK_MS: u64 = 3_600_000;
+/// For the same reason a cut by size frees this part of the limit.
+const SIZE_SLACK: u64 = 20;
+
+/// What the planner needs of the state.
+pub(in crate::server) struct Limits {
+    version: u64,
+    retention: Retention,
+    bytes: u64,
+    histories: Vec<(ConversationId, u64, HistorySpace)>,
+}
+
+impl Limits {
+    pub(in crate::server) fn of(state: &State) -> Self {
+        let space = state.meta().space;
+        let histories = state.histories().filter(|(_, last, own)| *last > own.removed_upto);
+        let histories = histories.collect();
+        Self { version: space.version, retention: space.retention, bytes: space.bytes, histories }
+    }
+
+    /// The limits as they would be with this retention of a room, or of the cluster.
+    pub(in crate::server) fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
+        match room {
+            Some(room) => {
+                self.histories.retain(|(id, ..)| *id == room);
+                self.histories.iter_mut().for_each(|(.., own)| own.retention = new);
+                self.retention.max_bytes = 0;
+            }
+            None => self.retention = new,
+        }
+        self
+    }
+}
+
+/// Bytes to remove.
+const fn excess(bytes: u64, max_bytes: u64) -> u64 {
+    if max_bytes == 0 || bytes <= max_bytes {
+        0
+    } else {
+        bytes - max_bytes + max_bytes / SIZE_SLACK
+    }
+}
+
+/// A message without its text.
+#[derive(Clone, Copy)]
+struct Message {
+    place: LastRemoved,
+    /// `None` if no device counts it.
+    device: Option<DeviceId>,
+    bytes: u64,
+    is_note: bool,
+}
+
+fn messages(run: &Run) -> impl Iterator<Item = Message> {
+    run.bodies.iter().zip(0..).map(|(body, offset)| Message {
+        place: LastRemoved {
+            number: run.first_number + offset,
+            conversation: run.conversation,
+            seq: run.first_seq + offset,
+            at_ms: run.at_ms,
+        },
+        device: (run.group == 0).then_some(run.device),
+        bytes: counted_bytes(body),
+        is_note: body.kind == KIND_NOTE || body.is_change(),
+    })
+}
+
+/// A conversation that has a limit.
+struct Candidate {
+    /// Seqs of the first message that is kept so far, and of the last one.
+    next: u64,
+    last: u64,
+    /// Messages before this time are too old; those before `overdue_ms` cause a cut.
+    expired_ms: u64,
+    overdue_ms: u64,
+    excess: u64,
+    /// The messages from `next` on that were read.
+    page: VecDeque<Message>,
+}
+
+impl Candidate {
+    fn new(last: u64, own: HistorySpace, cluster: Retention, now_ms: u64) -> Self {
+        let ages = [own.retention.max_age_s, cluster.max_age_s];
+        let age_ms = ages.into_iter().find(|age| *age > 0).unwrap_or(u64::MAX).saturating_mul(1000);
+        let expired_ms = now_ms.saturating_sub(age_ms);
+        Self {
+            next: own.removed_upto + 1,
+            last,
+            expired_ms,
+            overdue_ms: expired_ms.saturating_sub(AGE_SLACK_MS.min(age_ms / 100)),
+            excess: excess(own.bytes, own.retention.max_bytes),
+            page: VecDeque::new(),
+        }
+    }
+
+    /// The message at `next`; `None` if there is none, or the store does not have it yet.
+    async fn first(
+        &mut self,
+        store: &dyn Store,
+        id: ConversationId,
+    ) -> Result<Option<Message>, StoreError> {
+        if self.page.is_empty() && self.next <= self.last {
+            let runs = read(store, id, (self.next, self.last), PAGE_BYTES).await?;
+            self.page.extend(runs.iter().flat_map(messages));
+        }
+        Ok(self.page.front().copied())
+    }
+}
+
+/// The cuts for one command.
+#[derive(Default)]
+pub(in crate::server) struct Plan {
+    pub messages: u64,
+    version: u64,
+    histories: BTreeMap<ConversationId, HistoryAdjustment>,
+    devices: BTreeMap<DeviceId, DeviceAdjustment>,
+}
+
+impl Plan {
+    /// Whether further messages may be beyond a limit, too.
+    pub(in crate::server) fn is_full(&self) -> bool {
+        let rows = self.histories.len().max(self.devices.len());
+        rows >= ROWS_PER_COMMAND || self.messages >= MESSAGES_PER_COMMAND
+    }
+
+    fn add(&mut self, message: Message) {
+        self.messages += 1;
+        let history = self.histories.entry(message.place.conversation).or_default();
+        history.conversation = message.place.conversation;
+        history.remove_upto = message.place.seq;
+        history.bytes -= message.bytes.cast_signed();
+        history.notes += u64::from(message.is_note);
+        if let Some(id) = message.device {
+            let device = self.devices.entry(id).or_default();
+            device.device = id;
+            device.bytes -= message.bytes.cast_signed();
+            device.last_removed = device.last_removed.max(message.place);
+        }
+    }
+
+    pub(super) fn into_adjustment(self) -> Adjustment {
+        Adjustment {
+            version: self.version,
+            histories: self.histories.into_values().collect(),
+            devices: self.devices.into_values().collect(),
+            recounted: None,
+        }
+    }
+}
+
+#[derive(Default)]
+pub(in crate::server) struct Planner {
+    /// Seq and time of each conversation's oldest message, so that only cuts read the store.
+    oldest: BTreeMap<ConversationId, (u64, u64)>,
+}
+
+impl Planner {
+    /// # Errors
+    /// The store cannot be read.
+    pub(in crate::server) async fn plan(
+        &mut self,
+        store: &dyn Store,
+        limits: Limits,
+        now_ms: u64,
+    ) -> Result<Plan, StoreError> {
+        let mut of_all = excess(limits.bytes, limits.retention.max_bytes);
+        let (mut candidates, mut by_time) = (BTreeMap::new(), BTreeSet::new());
+        for (id, last, own) in limits.histories {
+            let one = Candidate::new(last, own, limits.retention, now_ms);
+            let is_large = of_all > 0 || one.excess > 0;
+            if (is_large || one.overdue_ms > 0)
+                && let Some(at_ms) = self.time_of(store, id, one.next).await?
+                && (is_large || at_ms < one.overdue_ms)
+            {
+                by_time.insert((at_ms, id));
+                candidates.insert(id, one);
+            }
+        }
+        let mut plan = Plan { version: limits.version, ..Plan::default() };
+        // What goes by age or by a room's size counts for the cluster's size, so it goes first.
+        for is_for_all in [false, true] {
+            let mut queue = std::mem::take(&mut by_time);
+            while let Some((at_ms, id)) = queue.pop_first().filter(|_| !plan.is_full()) {
+                let Some(one) = candidates.get_mut(&id) else { continue };
+                if at_ms >= one.expired_ms && one.excess == 0 && !(is_for_all && of_all > 0) {
+                    by_time.insert((at_ms, id));
+                    continue;
+                }
+                let Some(message) = one.first(store, id).await? else { continue };
+                plan.add(message);
+                one.page.pop_front();
+                one.next = message.place.seq + 1;
+                one.excess = one.excess.saturating_sub(message.bytes);
+                of_all = of_all.saturating_sub(message.bytes);
+                queue.extend(one.first(store, id).await?.map(|next| (next.place.at_ms, id)));
+            }
+        }
+        Ok(plan)
+    }
+
+    async fn time_of(
+        &mut self,
+        store: &dyn Store,
+        id: ConversationId,
+        seq: u64,
+    ) -> Result<Option<u64>, StoreError> {
+        if let Some((_, at_ms)) = self.oldest.get(&id).filter(|(known, _)| *known == seq) {
+            return Ok(Some(*at_ms));
+        }
+        let at_ms = read(store, id, (seq, seq), 1).await?.first().map(|run| run.at_ms);
+        self.oldest.extend(at_ms.map(|at_ms| (id, (seq, at_ms))));
+        Ok(at_ms)
+    }
+}

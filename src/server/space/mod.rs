@@ -1,0 +1,88 @@
+//! Retention and quotas on a server. The leader proposes cuts and corrects the counts; every server
+//! then removes the messages from its own store.
+
+mod cuts;
+mod leader;
+mod recount;
+mod removal;
+#[cfg(test)]
+mod tests;
+
+pub(super) use cuts::{Limits, Planner};
+
+use super::context::ServerContext;
+use crate::chat::ids::ConversationId;
+use crate::chat::message::Run;
+use crate::chat::space::Retention;
+use crate::chat::state::{ADMIN_FORMAT, State};
+use crate::clock::now_ms;
+use crate::store::{Store, StoreError};
+use crate::wire::space_status::SpaceStatus;
+use crate::wire::{client, stored};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+/// How often the state is checked for work.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Conversations, and devices, in one command: it has to fit into a log entry.
+const ROWS_PER_COMMAND: usize = 256;
+
+/// Runs until the server stops.
+pub(super) async fn run(ctx: Arc<ServerContext>) {
+    let error = tokio::select! {
+        biased;
+        () = ctx.stop.cancelled() => return,
+        () = leader::run(&ctx) => return,
+        error = removal::run(&ctx) => error,
+    };
+    ctx.node.stop_for_store(error);
+}
+
+/// `None` until all servers are upgraded, since nothing is counted before.
+pub(crate) fn status(ctx: &ServerContext) -> Option<SpaceStatus> {
+    let removal_lag_s = match ctx.store.upkeep().behind_since_ms.load(Ordering::Relaxed) {
+        0 => 0,
+        since_ms => now_ms().saturating_sub(since_ms) / 1000 + 1,
+    };
+    ctx.setup.state.read(|r| {
+        let is_counted = r.state.meta().format >= ADMIN_FORMAT;
+        is_counted.then(|| SpaceStatus { removal_lag_s, ..status_of(&r.state) })
+    })
+}
+
+fn status_of(state: &State) -> SpaceStatus {
+    let space = state.meta().space;
+    let mut status = SpaceStatus {
+        bytes: space.bytes,
+        max_bytes: space.retention.max_bytes,
+        max_age_s: space.retention.max_age_s,
+        removed: space.removed,
+        quota: space.quota,
+        ..SpaceStatus::default()
+    };
+    if space.settings > 0 {
+        let rooms = state.histories().filter(|(.., own)| own.retention != Retention::default());
+        status.rooms_with_retention = rooms.count() as u64;
+        let usage = state.usage().filter_map(|(_, bytes, quota)| Some((bytes, quota?)));
+        let near = usage.filter(|(bytes, quota)| *bytes >= quota - quota / 10);
+        status.users_near_quota = near.count() as u64;
+    }
+    status
+}
+
+/// The first messages of `from..=to`, about `max_bytes` of them.
+async fn read(
+    store: &dyn Store,
+    id: ConversationId,
+    (from, to): (u64, u64),
+    max_bytes: usize,
+) -> Result<Vec<Run>, StoreError> {
+    let mut all = Vec::new();
+    for (_, value) in store.history(id, from, to, max_bytes).await? {
+        let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
+        let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
+        all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
+    }
+    Ok(all)
+}

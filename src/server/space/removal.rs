@@ -1,0 +1,91 @@
+//! Removes what retention has cut off from this server's store and log, and frees its space.
+
+use super::POLL_INTERVAL;
+use crate::clock::now_ms;
+use crate::server::context::ServerContext;
+use crate::store::{Removals, StoreError, Sweeper};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// Freeing space rewrites the whole history, so the next time waits this many times as long as it
+/// took, but at most a day.
+const RECLAIM_PAUSE: u32 = 200;
+const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
+/// When to try again if the disk was too full.
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Runs until the store fails.
+pub(super) async fn run(ctx: &ServerContext) -> StoreError {
+    let (sweeper, reclaim_at) = (Sweeper::default(), Instant::now());
+    let mut remover = Remover { ctx, sweeper, removed: 0, has_garbage: false, reclaim_at };
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if let Err(error) = remover.sweep().await {
+            return error;
+        }
+        if let Err(error) = remover.reclaim().await {
+            return error;
+        }
+    }
+}
+
+struct Remover<'a> {
+    ctx: &'a ServerContext,
+    sweeper: Sweeper,
+    /// The state's count of removed messages at the last complete sweep.
+    removed: u64,
+    has_garbage: bool,
+    reclaim_at: Instant,
+}
+
+impl Remover<'_> {
+    async fn sweep(&mut self) -> Result<(), StoreError> {
+        let (ctx, store) = (self.ctx, &*self.ctx.store);
+        let due = ctx.setup.state.read(|r| {
+            let removed = r.state.meta().space.removed;
+            let is_due = removed != self.removed || self.sweeper.is_outdated(store);
+            (is_due && removed > 0).then(|| (Removals::of(&r.state), removed, r.applied))
+        });
+        let Some((removals, removed, applied)) = due else { return Ok(()) };
+        self.removed = 0;
+        let behind = &store.upkeep().behind_since_ms;
+        if behind.load(Ordering::Relaxed) == 0 {
+            behind.store(now_ms(), Ordering::Relaxed);
+        }
+        if ctx.node.wait_applied(applied, POLL_INTERVAL).await
+            && self.sweeper.sweep(store, &removals).await?
+        {
+            self.removed = removed;
+            behind.store(0, Ordering::Relaxed);
+            tracing::debug!(
+                event = "retention.swept",
+                removed,
+                "the store has no removed messages"
+            );
+        }
+        if let Some(index) = self.sweeper.last_entry.take() {
+            ctx.node.discard_log(index);
+            self.has_garbage = true;
+        }
+        Ok(())
+    }
+
+    async fn reclaim(&mut self) -> Result<(), StoreError> {
+        let begin = Instant::now();
+        if !self.has_garbage || begin < self.reclaim_at {
+            return Ok(());
+        }
+        self.has_garbage = !self.ctx.store.reclaim().await?;
+        let pause = if self.has_garbage {
+            tracing::warn!(
+                "the disk is too full to rewrite the history without the removed messages: free \
+                 some space"
+            );
+            RETRY_INTERVAL
+        } else {
+            (begin.elapsed() * RECLAIM_PAUSE).min(LONGEST_PAUSE)
+        };
+        self.reclaim_at = Instant::now() + pause;
+        Ok(())
+    }
+}

@@ -1,0 +1,234 @@
+//! Removes the messages that retention has cut off. Each server does this in the background, so a
+//! store may have any of them, or none. The state alone says which messages exist.
+
+use super::deletions::{self, Cleared};
+use super::record::{Row, Table};
+use super::tables::unreadable;
+use super::{Store, StoreError};
+use crate::chat::ids::{ConversationId, MessageId};
+use crate::chat::message::{KIND_EDIT, Run};
+use crate::chat::state::State;
+use crate::chat::write::SentIndex;
+use crate::wire::stored;
+use bytes::Bytes;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::sync::{Mutex, MutexGuard, OwnedRwLockReadGuard, RwLock};
+
+/// Messages and bytes that are removed at a time: edits and deletions wait meanwhile.
+const STEP_MESSAGES: u64 = 1024;
+const STEP_BYTES: usize = 512 << 10;
+/// Fewer, because the exports of each entry are looked up.
+const STEP_EXPORTED: u64 = 128;
+
+/// While this is held, no message is removed from the store.
+pub type HistoryPin = OwnedRwLockReadGuard<()>;
+
+/// Keeps the removal of messages apart from the other users of a store's old rows.
+#[derive(Debug, Default)]
+pub struct Upkeep {
+    pins: Arc<RwLock<()>>,
+    /// Held from reading old rows until they are written again.
+    rewriting: Mutex<()>,
+    installs: AtomicU64,
+    /// Since when removed messages wait in the store, in milliseconds of UNIX time; 0: none do.
+    pub(crate) behind_since_ms: AtomicU64,
+}
+
+impl Upkeep {
+    /// Keeps the history complete for a state that is read after this call.
+    pub async fn pin(&self) -> HistoryPin {
+        Arc::clone(&self.pins).read_owned().await
+    }
+
+    /// Locks old rows for a commit, if it has edits or deletions.
+    pub(super) async fn commit(&self, changes: &[deletions::Change]) -> Option<MutexGuard<'_, ()>> {
+        if changes.is_empty() { None } else { Some(self.rewriting.lock().await) }
+    }
+
+    /// Locks old rows for a snapshot, which may bring back messages that were removed here.
+    pub(super) async fn install(&self) -> MutexGuard<'_, ()> {
+        let guard = self.rewriting.lock().await;
+        self.installs.fetch_add(1, Ordering::Relaxed);
+        guard
+    }
+}
+
+/// The oldest messages of a conversation, as [`Store::remove`] takes them.
+#[derive(Debug, Default)]
+pub struct Removal {
+    /// The conversation, and the seq up to which all its rows go.
+    #[cfg_attr(not(feature = "mongodb"), expect(dead_code, reason = "tables remove by key"))]
+    pub(super) range: (ConversationId, u64),
+    /// The keys of these rows, and of those that refer to them.
+    pub(super) keys: Vec<(Table, Bytes)>,
+    /// Rows that only lose content: exports, and a value that also has later messages.
+    pub(super) cleared: Vec<Cleared>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Cut {
+    upto: u64,
+    /// Exports to other clusters may have the messages, too.
+    is_exported: bool,
+}
+
+/// The messages that a state has removed.
+#[derive(Debug, Default)]
+pub(crate) struct Removals(BTreeMap<ConversationId, Cut>);
+
+impl Removals {
+    pub(crate) fn of(state: &State) -> Self {
+        let has_exports = state.links().any(|link| link.exported.position > 0);
+        let cut = state.histories().filter(|(.., space)| space.removed_upto > 0);
+        let cuts = cut.map(|(id, _, space)| {
+            let members = state.conversation(id).map(|direct| &direct.row.members);
+            let is_local = members.is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
+            (id, Cut { upto: space.removed_upto, is_exported: has_exports && !is_local })
+        });
+        Self(cuts.collect())
+    }
+
+    /// A row of history or exports without what depends on the progress of the removal. That
+    /// includes the texts of edits, whose message may be gone. Exports have their chain of hashes.
+    ///
+    /// # Errors
+    /// `Corrupt` if the row cannot be read.
+    pub(crate) fn comparable(&self, row: Row) -> Result<Option<Row>, StoreError> {
+        if self.0.is_empty() || row.table != Table::History {
+            return Ok(self.0.is_empty().then_some(row));
+        }
+        let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+        let Some(cut) = self.0.get(&conversation) else { return Ok(Some(row)) };
+        let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
+        if runs.last().is_none_or(|run| run.last_seq() <= cut.upto) {
+            return Ok(None);
+        }
+        clear_upto(&mut runs, cut.upto);
+        let bodies = runs.iter_mut().flat_map(|run| &mut run.bodies);
+        bodies.filter(|body| body.kind == KIND_EDIT).for_each(|body| *body = body.deleted());
+        Ok(Some(Row { value: stored::encode_runs(&runs, index), ..row }))
+    }
+}
+
+/// Removes the content of the messages up to a seq. Returns the seqs of those that had any.
+fn clear_upto(runs: &mut [Run], upto: u64) -> BTreeSet<u64> {
+    let mut seqs = BTreeSet::new();
+    for run in runs {
+        for (body, seq) in run.bodies.iter_mut().zip(run.first_seq..=upto) {
+            if body.has_content() {
+                *body = body.deleted();
+                seqs.insert(seq);
+            }
+        }
+    }
+    seqs
+}
+
+/// Brings a store up to the cuts of its state. It stores no progress: after a restart it finds the
+/// first row that is left in each conversation.
+#[derive(Debug, Default)]
+pub(crate) struct Sweeper {
+    /// The seq up to which each conversation is swept.
+    swept: BTreeMap<ConversationId, u64>,
+    installs: u64,
+    /// The last log entry of which a message was removed, until the caller takes it.
+    pub(crate) last_entry: Option<u64>,
+}
+
+impl Sweeper {
+    /// Whether a snapshot was installed since the last sweep.
+    pub(crate) fn is_outdated(&self, store: &dyn Store) -> bool {
+        self.installs != store.upkeep().installs.load(Ordering::Relaxed)
+    }
+
+    /// Removes the messages, whose cuts must be committed to the store. Returns false if it stopped
+    /// early because the history is pinned.
+    ///
+    /// # Errors
+    /// The store failed.
+    pub(crate) async fn sweep(
+        &mut self,
+        store: &dyn Store,
+        removals: &Removals,
+    ) -> Result<bool, StoreError> {
+        let upkeep = store.upkeep();
+        let installs = upkeep.installs.load(Ordering::Relaxed);
+        if std::mem::replace(&mut self.installs, installs) != installs {
+            self.swept.clear();
+        }
+        // Else a crash could leave a state that still has these messages.
+        store.persist().await?;
+        for (id, cut) in &removals.0 {
+            while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
+                // Waiting for a slow backup here would make snapshots wait for it, too.
+                let Ok(_unpinned) = upkeep.pins.try_write() else { return Ok(false) };
+                let _rewriting = upkeep.rewriting.lock().await;
+                let swept = self.step(store, *id, *cut).await?;
+                self.swept.insert(*id, swept);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Removes the next messages of a conversation. Returns the seq up to which it is swept.
+    async fn step(
+        &mut self,
+        store: &dyn Store,
+        id: ConversationId,
+        cut: Cut,
+    ) -> Result<u64, StoreError> {
+        let count = if cut.is_exported { STEP_EXPORTED } else { STEP_MESSAGES };
+        let (from, to, bytes) = match self.swept.get(&id) {
+            Some(swept) => (swept + 1, cut.upto.min(swept + count), STEP_BYTES),
+            None => (1, cut.upto, 1),
+        };
+        let (mut swept, mut whole) = (to, to);
+        let (mut keys, mut cleared, mut exported) = (Vec::new(), Vec::new(), Vec::new());
+        for (first, value) in store.history(id, from, to, bytes).await? {
+            let (mut runs, index) = stored::decode_runs(value).map_err(unreadable)?;
+            let last = runs.last().map_or(first, Run::last_seq);
+            let key = stored::history_key(id, first);
+            swept = last.min(cut.upto);
+            if cut.is_exported {
+                exported.push((index, ids_upto(&runs, cut.upto)));
+            }
+            if last <= cut.upto {
+                whole = last;
+                keys.push((Table::History, key));
+                keys.push((Table::HistoryIndex, stored::history_index_key(index, id)));
+                keys.extend(runs.iter().flat_map(index_keys));
+            } else {
+                whole = first.saturating_sub(1);
+                let places = clear_upto(&mut runs, cut.upto);
+                if places.is_empty() {
+                    continue;
+                }
+                let value = stored::encode_runs(&runs, index);
+                cleared.push(Cleared { row: Row { table: Table::History, key, value }, places });
+            }
+            self.last_entry = self.last_entry.max(Some(index));
+        }
+        cleared.extend(deletions::cleared_exports(store, &exported).await?);
+        store.remove(Removal { range: (id, whole), keys, cleared }).await?;
+        Ok(swept)
+    }
+}
+
+fn ids_upto(runs: &[Run], upto: u64) -> Vec<MessageId> {
+    let ids = runs.iter().flat_map(|run| {
+        (run.first_seq..=run.last_seq().min(upto)).map(|seq| run.id(seq - run.first_seq))
+    });
+    ids.collect()
+}
+
+/// The keys by which a run is found: by its send numbers, and as edits of other messages.
+fn index_keys(run: &Run) -> impl Iterator<Item = (Table, Bytes)> {
+    let sent = stored::sent_index_key(run.device, run.group, SentIndex::of(run).last_number);
+    let edits = run.bodies.iter().zip(run.first_seq..).filter_map(|(body, seq)| {
+        let message = body.refers_to.filter(|_| body.is_change())?;
+        Some((Table::Edits, stored::edits_key(&message, run.conversation, seq)))
+    });
+    edits.chain([(Table::SentIndex, sent)])
+}

@@ -1,0 +1,207 @@
+//! Retention and quotas: removed messages are nowhere, and clients that missed them go on.
+
+use crate::edits::change;
+use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
+use crate::released::releases;
+use crate::rooms;
+use rustchat::chat::command::Target;
+use rustchat::chat::event::Outcome;
+use rustchat::chat::ids::DeviceId;
+use serde_json::Value;
+use std::time::Duration;
+
+over_every_store! {
+    removed_texts_are_nowhere_though_a_server_was_away,
+}
+
+const SOON: Duration = Duration::from_secs(30);
+/// Part of every text that is removed.
+const SECRET: &str = "secret";
+/// Holds one short message.
+const ONE_MESSAGE: &str = "200B";
+
+/// A new cluster takes these commands once its servers know each other.
+#[track_caller]
+fn admin(cluster: &Cluster, words: &[&str]) -> String {
+    wait_until(SOON, "the command is carried out", || {
+        let output = cluster.rustchat(words);
+        (output.status.code() != Some(75)).then(|| {
+            ends(&output, 0);
+            texts(&output).0
+        })
+    })
+}
+
+fn shown(cluster: &Cluster, command: &str) -> Value {
+    serde_json::from_str(&admin(cluster, &[command, "--json"])).unwrap()
+}
+
+/// Removes all messages but the last one, and lifts the limit again.
+fn keep_one(cluster: &Cluster) {
+    admin(cluster, &["retention", "set", "--size", ONE_MESSAGE, "--yes"]);
+    wait_until(SOON, "the cut", || {
+        let space = &shown(cluster, "retention")["cluster"];
+        (space["removed_messages"] != 0 && space["bytes"].as_u64() <= Some(200)).then_some(())
+    });
+    admin(cluster, &["retention", "set", "--size", "none"]);
+}
+
+/// Waits until a backup of this server has no removed text.
+fn wait_for_removal(cluster: &Cluster, node_id: u32) {
+    let file = cluster.home().join("fresh.backup");
+    wait_until(SOON, "the store has no removed text", || {
+        let (address, out) = (cluster.admin(node_id).to_string(), file.to_str().unwrap());
+        admin(cluster, &["backup", "create", "--node", &address, "--out", out]);
+        let backup = String::from_utf8_lossy(&std::fs::read(&file).unwrap()).into_owned();
+        std::fs::remove_file(&file).unwrap();
+        assert!(backup.contains("hello"));
+        (!backup.contains(SECRET)).then_some(())
+    });
+}
+
+/// What a tail prints up to a text.
+fn read_until(person: &Person, last: &str) -> Vec<String> {
+    let tail = person.tail();
+    wait_until(SOON, last, || tail.said().iter().any(|said| said.text == last).then_some(()));
+    tail.end().into_iter().map(|said| said.text).collect()
+}
+
+fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
+    let mut cluster = stores.start(3);
+    let leader = cluster.leader().seat;
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    rooms::create(&cluster, &["ops", "--default"]);
+    bob.register();
+    alice.send("#ops", &["a secret plan"]);
+    alice.send("bob", &["the secret word"]);
+    cluster.same_state();
+    cluster.kill(leader);
+    cluster.leader();
+    alice.send("bob", &["another secret", "hello"]);
+    keep_one(&cluster);
+    assert!(!texts(&bob.command("search", &[SECRET])).0.contains(SECRET));
+    assert!(ends(&bob.command("search", &["hello"]), 0).contains("hello"));
+    let (export, _) = texts(&bob.command("export", &["alice"]));
+    assert!(export.contains("hello") && !export.contains(SECRET) && !export.contains("deleted"));
+    for node_id in cluster.node_ids().into_iter().filter(|node_id| *node_id != leader) {
+        wait_for_removal(&cluster, node_id);
+    }
+    cluster.up(leader);
+    cluster.same_state();
+    wait_for_removal(&cluster, leader);
+    for node_id in cluster.node_ids() {
+        cluster.signal(node_id, "TERM");
+        assert!(cluster.node(node_id).ended(SOON).success());
+        let dump = ends(&cluster.node(node_id).check(&["--dump"]), 0);
+        assert!(dump.contains("hello") && !dump.contains(SECRET), "server {node_id}: {dump}");
+    }
+}
+
+#[test]
+fn clients_that_were_away_go_on_after_the_cut() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    bob.register();
+    let old = releases().into_iter().enumerate().map(|(n, dir)| {
+        cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&dir.join("rustchat"))
+    });
+    let old: Vec<Person> = old.collect();
+    for (device, n) in old.iter().chain([&bob]).zip(0..) {
+        let text = format!("to device {n}");
+        alice.send("bob", &[&text]);
+        read_until(device, &text);
+    }
+    // This device never confirms the outcome of its message.
+    let mut carol = Raw::connect(cluster.address(1), DeviceId([9; 16]));
+    carol.register("carol", "the password of carol");
+    carol.resume(vec![]);
+    let to = Target::User(carol.lookup("alice"));
+    carol.say(to, 1, &[SECRET]);
+    let outcomes = carol.ack(1).outcomes;
+    assert!(matches!(outcomes[0].outcome, Outcome::Committed { .. }));
+    // More than one fetch takes.
+    alice.start_sending("bob", &vec![SECRET.to_owned(); 600]).ended(SOON);
+    alice.send("bob", &["hello"]);
+    keep_one(&cluster);
+    wait_for_removal(&cluster, 1);
+
+    let mut screen = cluster.person("bob").elsewhere("screen").screen();
+    screen.wait_for(SOON, "1 unread");
+    screen.keys("\t");
+    screen.wait_for(SOON, "Earlier messages are no longer kept");
+    assert_eq!(read_until(&bob, "hello"), ["hello"]);
+    for device in &old {
+        let mut read = read_until(device, "hello");
+        read.dedup();
+        assert_eq!(read, ["(deleted)", "hello"]);
+    }
+    let mut carol = Raw::connect(cluster.address(1), DeviceId([9; 16]));
+    carol.login("carol", "the password of carol");
+    carol.resume(vec![]);
+    carol.say(to, 1, &[SECRET]);
+    assert_eq!(carol.ack(1).outcomes, outcomes);
+}
+
+#[test]
+fn a_room_loses_its_old_messages_and_nothing_goes_by_mistake() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    rooms::create(&cluster, &["ops", "--default"]);
+    let alice = cluster.person("alice");
+    alice.send("alice", &["hello"]);
+    alice.send("#ops", &[SECRET]);
+    let refused = cluster.fails(5, &["retention", "set", "--size", "1B"]);
+    assert!(refused.contains("would remove") && refused.contains("--yes"), "{refused}");
+    assert!(cluster.fails(64, &["retention", "set", "--age", "90"]).contains("90d"));
+    cluster.fails(64, &["retention", "set", "--room", "nowhere", "--age", "1d"]);
+    admin(&cluster, &["retention", "set", "--age", "90d"]);
+    admin(&cluster, &["retention", "set", "--room", "ops", "--age", "1s", "--yes"]);
+    wait_for_removal(&cluster, 1);
+    assert_eq!(shown(&cluster, "retention")["rooms"][0]["bytes"], 0);
+    let status = texts(&cluster.rustchat(&["status"])).0;
+    assert!(status.contains("kept 90d; rooms with their own retention: 1"), "{status}");
+}
+
+#[test]
+fn a_linked_cluster_that_was_away_gets_no_removed_text() {
+    let west = Cluster::setup().named("west").start(1);
+    let mut east = Cluster::setup().named("east").beside(&west).start(1);
+    for (one, other) in [(&west, &east), (&east, &west)] {
+        one.leader();
+        one.trusts(other.address(other.leader().seat), &other.fingerprint());
+    }
+    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    bob.register();
+    alice.send("bob@east", &["a secret in time"]);
+    read_until(&bob, "a secret in time");
+    east.kill_all();
+    alice.send("bob@east", &["a late secret", "hello"]);
+    keep_one(&west);
+    wait_for_removal(&west, 1);
+    east.start_all();
+    east.leader();
+    let (out, err) = texts(&bob.run(&["--tail", "--count", "2"], &[]));
+    assert!(out.contains("hello") && !out.contains("a late secret"), "{out}{err}");
+}
+
+#[test]
+fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    admin(&cluster, &["quota", "set", "1kB"]);
+    let (alice, long) = (cluster.person("alice"), "x".repeat(850));
+    let said = alice.send("alice", &[&long]);
+    assert!(ends(&alice.run(&["--send", "alice"], &["more"]), 5).contains("quota"));
+    for dir in releases() {
+        let old = cluster.person("alice").elsewhere("old").with_program(&dir.join("rustchat"));
+        ends(&old.run(&["--send", "alice"], &["more"]), 5);
+    }
+    assert_eq!(shown(&cluster, "quota")["cluster"]["users_near_quota"], 1);
+    change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    let is_free = || (shown(&cluster, "quota")["users"][0]["bytes"] == 0).then_some(());
+    wait_until(SOON, "the deleted message no longer counts", is_free);
+    alice.send("alice", &[&long]);
+    admin(&cluster, &["quota", "set", "none", "--user", "alice"]);
+    alice.send("alice", &[&long]);
+}
