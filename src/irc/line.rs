@@ -5,8 +5,8 @@ use bytes::BytesMut;
 
 /// Bytes of a line without its tags and its end.
 pub(super) const LINE_BYTES: usize = 510;
-/// Longer than any name or message ID, and short enough that a line has room for its text.
-const PARAM_BYTES: usize = 128;
+/// Longer than any source or message ID, and short enough that a line has room for its text.
+const PARAM_BYTES: usize = 144;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Line {

@@ -16,9 +16,9 @@ pub(super) fn full_name(nick: &str) -> Option<FullName> {
     FullName::fold(&nick.replace('/', "@")).ok()
 }
 
-/// The part of a source between `!` and `@`.
+/// The part of a source between `!` and `@`. It is unique, since bans and bots go by it.
 pub(super) fn ident(nick: &str) -> String {
-    nick.split('/').next().unwrap_or(nick).to_ascii_lowercase()
+    nick.to_ascii_lowercase()
 }
 
 /// `nick!user@host`. Clients take a nick with a dot for a server unless the rest is there.

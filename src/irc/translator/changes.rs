@@ -229,7 +229,10 @@ impl Translator {
             (Refusal::Banned, _) => (ERR_BANNEDFROMCHAN, why.as_str()),
             (Refusal::RoomFull, _) => (ERR_CHANNELISFULL, why.as_str()),
             (Refusal::NotMember, _) => (ERR_NOTONCHANNEL, why.as_str()),
-            (Refusal::NotAllowed | Refusal::LocalOnly, _) => (ERR_CHANOPRIVSNEEDED, why.as_str()),
+            (Refusal::NotAllowed, _) => {
+                (ERR_CHANOPRIVSNEEDED, "this needs a higher role: moderator (@), or owner")
+            }
+            (Refusal::LocalOnly, _) => (ERR_CHANOPRIVSNEEDED, why.as_str()),
             _ => {
                 let text = format!("{channel}: {why}");
                 return self.out.reply(self.fail_or_notice(&["*", "REFUSED", channel], &text));

@@ -56,7 +56,9 @@ impl Translator {
 
     pub(super) fn on_tagmsg(&mut self, state: &State, message: &Message) {
         let target = message.param(0);
-        if let Some((text, to)) = message.tag("+draft/react").zip(refers_to(message)) {
+        if let Some(text) = message.tag("+draft/react") {
+            // Without a valid ID, apply refuses it like any reaction to an unknown message.
+            let to = refers_to(message).unwrap_or_default();
             self.draft(target, Body::reaction(text, to), false);
         } else if message.tag("+typing").is_some_and(|typing| typing == "active")
             && let Some(id) = self.conversation(state, target)

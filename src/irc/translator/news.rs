@@ -4,7 +4,8 @@ use super::channels::RoomListing;
 use super::users::WhoListing;
 use super::{Reading, Translator, View, explained};
 use crate::chat::ids::ConversationId;
-use crate::chat::message::{KIND_NOTE, Run};
+use crate::chat::message::{Body, KIND_NOTE, Run};
+use crate::chat::note::Note;
 use crate::irc::line::Line;
 use crate::irc::query::Selection;
 use crate::limits;
@@ -127,7 +128,7 @@ impl Translator {
             *told += 1;
             let is_note = body.kind == KIND_NOTE;
             let is_echoed = run.device == self.device && self.sends.is_own(number);
-            if is_echoed || (is_note && seq <= known) {
+            if is_echoed || (is_note && (seq <= known || self.is_own_membership(run, body))) {
                 continue;
             }
             self.keepalive.has_news |= !is_note;
@@ -140,6 +141,15 @@ impl Translator {
             self.send(ClientMsg::Mark(vec![mark]));
         }
         true
+    }
+
+    /// Whether a note says that the user came or went. [`News::Room`] tells that, once.
+    fn is_own_membership(&self, run: &Run, body: &Body) -> bool {
+        match Note::of(body) {
+            Some(Note::Joined | Note::Left) => run.sender == self.user,
+            Some(Note::Removed(name) | Note::Banned(name)) => name.eq_ignore_ascii_case(&self.nick),
+            _ => false,
+        }
     }
 
     pub(super) fn write(&mut self, line: Line, is_reply: bool) {

@@ -99,9 +99,9 @@ impl Translator {
             if view.state.is_bot(user) { "B" } else { "" },
         ]
         .concat();
-        let (ident, account) = (names::ident(nick), nick.to_ascii_lowercase());
+        let account = names::ident(nick);
         let Some(fields) = &listing.fields else {
-            let params = [channel.as_str(), &ident, HOST, &self.server, nick, &flags];
+            let params = [channel.as_str(), &account, HOST, &self.server, nick, &flags];
             return self.numeric(RPL_WHOREPLY, &params, &format!("0 {account}"));
         };
         let (fields, token) = fields.split_once(',').unwrap_or((fields, "0"));
@@ -109,7 +109,7 @@ impl Translator {
         let values = [
             token,
             &channel,
-            &ident,
+            &account,
             no_address,
             HOST,
             &self.server,

@@ -75,8 +75,7 @@ impl Translator {
              ELIST=MNU KICKLEN={topic} MODES=4 MSGREFTYPES=msgid,timestamp NETWORK={network} \
              NICKLEN={nick} PREFIX=(ov)@+ SAFELIST \
              TARGMAX=JOIN:,KICK:,NAMES:1,NOTICE:1,PART:,PRIVMSG:1,TAGMSG:1,WHOIS:1 \
-             TOPICLEN={topic} USERLEN={} UTF8ONLY WHOX",
-            UserName::MAX
+             TOPICLEN={topic} USERLEN={nick} UTF8ONLY WHOX"
         );
         for part in tokens.split(' ').collect::<Vec<_>>().chunks(TOKENS_PER_LINE) {
             self.reply(RPL_ISUPPORT, part, "are supported by this server");
