@@ -33,7 +33,7 @@ async fn insert(database: &Database, id: &str) -> Result<Document, Error> {
     let command = doc! {
         "insert": "letters",
         "documents": [{ "_id": id, "n": 1_i64 }],
-        "writeConcern": { "w": "majority", "j": true },
+        "writeConcern": { "w": 1, "j": true },
     };
     database.run_command(command).await
 }

@@ -180,7 +180,11 @@ fn screens_show_who_is_there_and_who_is_writing() {
     at_alice.wait_for(SOON, "bob ●");
     at_bob.wait_for(SOON, "alice ●");
     at_bob.keys("/switch alice\rhello");
-    at_alice.wait_for(SOON, "bob is writing");
+    // He keeps typing: a report right after a message of his counts as one about that message.
+    crate::harness::wait_until(SOON, "alice sees that bob is writing", || {
+        at_bob.keys("o");
+        at_alice.text().contains("bob is writing").then_some(())
+    });
     at_bob.keys("\x15/presence off\r");
     at_alice.wait_for(SOON, "bob ○");
 }

@@ -19,8 +19,9 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-/// Timeout for any single answer of a healthy cluster.
-const ANSWER: Duration = Duration::from_secs(10);
+/// Timeout for any single answer of a healthy cluster. Passwords are hashed at the lowest priority,
+/// so a login takes long on a busy machine.
+const ANSWER: Duration = Duration::from_secs(30);
 
 /// A connection that sends only what it is told to.
 pub struct Raw {
@@ -207,7 +208,7 @@ impl Raw {
         self.stream.write_all(&encode_frame(&encode_client(message)))
     }
 
-    /// Reads one message. Panics if none arrives within 10 s.
+    /// Reads one message. Panics if none arrives in time.
     pub fn receive(&mut self) -> ServerMsg {
         self.try_receive().unwrap_or_else(|e| panic!("nothing was received: {e}"))
     }
