@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::sync::Once;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
 /// The first pause before a retry; it doubles up to [`AGAIN_MAX`].
@@ -42,6 +43,7 @@ pub(super) struct Db {
     known: AtomicBool,
     pub(super) pace: Pace,
     primary: Primary,
+    write_concern: OnceCell<Document>,
     /// The database's hosts, for error messages.
     hosts: String,
     #[cfg(test)]
@@ -108,6 +110,7 @@ impl Db {
             known: AtomicBool::new(false),
             pace: Pace::default(),
             primary,
+            write_concern: OnceCell::new(),
             hosts,
             #[cfg(test)]
             tap: super::tap::Tap::default(),
@@ -181,11 +184,20 @@ impl Db {
         .await
     }
 
+    /// The write concern that makes a write durable on this kind of server.
+    pub(super) async fn durable(&self) -> Result<Document, StoreError> {
+        let hello =
+            |_| async { self.database.run_command(doc! { "isMaster": 1 }).await.map_err(trouble) };
+        // Boxed, because it runs once and would enlarge the future of every write.
+        let ask = || Box::pin(async { Ok(fields::durable(&self.persistently(hello).await?)) });
+        self.write_concern.get_or_try_init(ask).await.cloned()
+    }
+
     /// Runs a write, which the server aborts after the timeout of one attempt.
     async fn write(&self, command: &mut Document) -> Result<Document, StoreError> {
         let most = i64::try_from(STORE_ATTEMPT.as_millis()).unwrap_or(i64::MAX);
         command.insert("maxTimeMS", most);
-        command.insert("writeConcern", fields::durable());
+        command.insert("writeConcern", self.durable().await?);
         self.command(command).await
     }
 
@@ -212,7 +224,7 @@ impl Db {
     pub(super) async fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
         let full = |name: &str| format!("{}.{name}", self.name());
         let command = doc! {
-            "renameCollection": full(from), "to": full(to), "writeConcern": fields::durable(),
+            "renameCollection": full(from), "to": full(to), "writeConcern": self.durable().await?,
         };
         let admin = self.client.database("admin");
         let rename = |_| async {

@@ -47,9 +47,17 @@ pub(super) const WRITTEN: &str = "written";
 /// The server's code for a duplicate `_id` or other unique key.
 pub(super) const DUPLICATE: u64 = 11000;
 
-/// The write concern of every write: in the journal of a majority of the replica set.
-pub(super) fn durable() -> Document {
-    doc! { "w": "majority", "j": true }
+/// The write concern of every write to the server that sent this `hello`: in the journal of a
+/// majority. A standalone MongoDB 8 answers `w: "majority"` before it has written its journal, even
+/// with `j: true`, so it gets `w: 1`.
+pub(super) fn durable(hello: &Document) -> Document {
+    let is_standalone =
+        ["setName", "isreplicaset", "msg"].iter().all(|key| !hello.contains_key(key));
+    if is_standalone {
+        doc! { "w": 1, "j": true }
+    } else {
+        doc! { "w": "majority", "j": true }
+    }
 }
 
 /// Stores a number bit for bit. The protocol's numbers never reach the sign bit.

@@ -2,7 +2,7 @@
 
 use super::db::Db;
 use super::exports::WRITTEN_IDS;
-use super::fields::{EXPORTS, MESSAGES, durable};
+use super::fields::{EXPORTS, MESSAGES};
 use crate::store::StoreError;
 use mongodb::bson::{Document, doc};
 
@@ -37,7 +37,7 @@ pub(super) async fn make(db: &Db) -> Result<(), StoreError> {
         // One command for each: a server that already has some of the indexes still creates the
         // others.
         let create = doc! {
-            "createIndexes": collection, "indexes": [index], "writeConcern": durable(),
+            "createIndexes": collection, "indexes": [index], "writeConcern": db.durable().await?,
         };
         db.command(&create).await?;
     }

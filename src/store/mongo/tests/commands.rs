@@ -3,9 +3,11 @@
 
 use crate::store::Store;
 use crate::store::mongo::Mongo;
+use crate::store::mongo::fields::durable;
 use crate::store::mongo::tap::is_beat;
 use crate::store::mongo::testing::Database;
 use crate::store::samples::{Sample, append, entry, take};
+use crate::support::mongod::mongo_uri;
 use mongodb::bson::{Document, doc};
 use mongodb::event::EventHandler;
 use mongodb::event::command::CommandEvent;
@@ -31,6 +33,8 @@ pub(super) async fn watched(database: &Database) -> (Mongo, Commands) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn every_write_waits_for_a_majoritys_journal() {
+    let client = mongodb::Client::with_uri_str(mongo_uri()).await.unwrap();
+    let hello = client.database("admin").run_command(doc! { "hello": 1 }).await.unwrap();
     let (store, commands) = watched(&Database::fresh()).await;
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
@@ -52,7 +56,7 @@ async fn every_write_waits_for_a_majoritys_journal() {
         if WRITES.contains(&name) {
             kinds.insert(name.to_owned());
             let concern = command.get_document("writeConcern");
-            assert_eq!(concern.ok(), Some(&doc! { "w": "majority", "j": true }), "{command}");
+            assert_eq!(concern.ok(), Some(&durable(&hello)), "{command}");
         }
     }
     assert!(kinds.len() >= 4, "{kinds:?}");
@@ -121,4 +125,14 @@ async fn writes_are_batched() {
     let log = of("insert", "log").len();
     assert!(log <= count / 2, "{log} inserts into the log for {count} entries");
     assert!(inserts.len() <= count / 2, "{} inserts of messages", inserts.len());
+}
+
+#[test]
+fn only_a_standalone_server_is_not_asked_for_a_majority() {
+    assert_eq!(durable(&doc! { "ismaster": true }), doc! { "w": 1, "j": true });
+    for hello in
+        [doc! { "setName": "rs0" }, doc! { "isreplicaset": true }, doc! { "msg": "isdbgrid" }]
+    {
+        assert_eq!(durable(&hello), doc! { "w": "majority", "j": true }, "{hello}");
+    }
 }
