@@ -15,6 +15,8 @@ pub mod config;
 mod demo;
 mod discovery;
 pub mod federation;
+mod hooks;
+mod irc;
 pub mod limits;
 mod priority;
 pub mod raft;

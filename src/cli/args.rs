@@ -1,6 +1,6 @@
 //! Command line arguments, as clap parses them.
 
-use super::account::args::{DevicesArgs, LogoutArgs, PasswdArgs};
+use super::account::args::{DevicesArgs, IrcCommand, LogoutArgs, PasswdArgs};
 use super::backup::args::BackupArgs;
 use super::bench::args::BenchArgs;
 use super::config::ConfigArgs;
@@ -8,12 +8,19 @@ use super::export::ExportArgs;
 use super::keys::KeysArgs;
 use super::manual::{CompletionsArgs, ManArgs};
 use super::operate::args::{
-    DrainArgs, HealthArgs, InviteArgs, LeaderArgs, LinkArgs, MemberArgs, RegistrationArgs,
+    DrainArgs, HealthArgs, InviteArgs, LeaderArgs, LinkArgs, MemberArgs, OperatorArgs,
+    RegistrationArgs, VerifyArgs,
 };
+use super::operate::hooks::{BotCommand, HookCommand};
 use super::operate::room_args::RoomsArgs;
+use super::operate::space::{QuotaArgs, RetentionArgs};
+use super::operate::user_args::UserArgs;
 use super::recover::args::RecoverArgs;
 use super::search::SearchArgs;
+use super::selftest::SelftestArgs;
 use super::setting_args::{AFTER_HELP, SettingArgs};
+use super::setup::SetupArgs;
+use super::support_bundle::SupportBundleArgs;
 use crate::chat::ids::MessageId;
 use crate::config::units::duration;
 use crate::tls::Fingerprint;
@@ -43,6 +50,9 @@ pub enum Command {
     Export(ExportArgs),
     /// List your devices, or revoke one
     Devices(DevicesArgs),
+    /// Connect your IRC clients: create, list and revoke their tokens
+    #[command(subcommand)]
+    Irc(IrcCommand),
     /// Revoke this device and delete its data on this machine
     Logout(LogoutArgs),
     /// Change your password; your other devices are logged out
@@ -65,16 +75,36 @@ pub enum Command {
     Registration(RegistrationArgs),
     /// Print an invitation code, with which one new user may register
     Invite(InviteArgs),
+    /// List, disable, rename, export and delete users; reset passwords; name operators
+    User(UserArgs),
     /// List, create, change and archive rooms, and say who is in them
     Rooms(RoomsArgs),
+    /// Show or set how long messages are kept, in the cluster or in a room
+    Retention(RetentionArgs),
+    /// Show or set how much space the messages of a user may take
+    Quota(QuotaArgs),
+    /// Create, list and revoke webhooks, by which monitoring and other programs post into a room
+    #[command(subcommand)]
+    Hook(HookCommand),
+    /// Create a user for a program, with a token instead of a password
+    #[command(subcommand)]
+    Bot(BotCommand),
     /// List other clusters, and choose which ones to trust
     Link(LinkArgs),
-    /// Print the history of elections, members, disks and links, collected from all servers
+    /// Print the history of elections, members, disks and links, and the audit trail
     Events(EventsArgs),
+    /// Check that all servers have the same data
+    Verify(VerifyArgs),
     /// Try it out: three servers on this machine and a chat; removed on exit unless --keep
     Demo(DemoArgs),
     /// Run benchmarks, on temporary servers or on a running cluster
     Bench(BenchArgs),
+    /// Set up a new cluster: nodes.conf, keys, invitations, and one archive for each server
+    Setup(SetupArgs),
+    /// Measure whether this machine's disk or network is good enough for a server
+    Selftest(SelftestArgs),
+    /// Collect status, events, settings, metrics and logs for a bug report, without secrets
+    SupportBundle(SupportBundleArgs),
     /// Create the keys of a cluster and its servers; show which clusters this machine trusts
     Keys(KeysArgs),
     /// Print the protocol's descriptors (a protobuf FileDescriptorSet) for other languages
@@ -192,6 +222,10 @@ pub struct ChatArgs {
     /// on other devices; prints each message once, for logs and bots
     #[arg(long, requires = "tail")]
     pub all: bool,
+    /// With --tail: also send each line of standard input, until it ends; with --json a line may be
+    /// an object. Own messages are not printed
+    #[arg(long, requires = "tail", conflicts_with = "send")]
+    pub pipe: bool,
     /// With --tail: stop after N messages; later ones stay unread
     #[arg(long, value_name = "N", requires = "tail", value_parser = clap::value_parser!(u64).range(1..))]
     pub count: Option<u64>,
@@ -218,8 +252,8 @@ pub struct ChatArgs {
 /// Which servers to ask.
 #[derive(Clone, Debug, Args)]
 pub struct TargetArgs {
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
     /// Server to ask, by its client port (may be repeated)
@@ -262,6 +296,8 @@ pub struct DashArgs {
     /// Colour theme: auto, dark, light, mono or plain [default: what suits the terminal]
     #[arg(long, value_name = "THEME", env = "RUSTCHAT_THEME")]
     pub theme: Option<String>,
+    #[command(flatten)]
+    pub operator: super::operate::args::OperatorArgs,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -314,6 +350,11 @@ pub struct EventsArgs {
     /// Only events of these kinds [default: all]
     #[arg(long, value_name = "KIND", value_enum, value_delimiter = ',')]
     pub kind: Vec<KindName>,
+    /// Admin address of a server on this machine, for the audit trail [default: from nodes.conf]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub admin: Vec<String>,
+    #[command(flatten)]
+    pub operator: OperatorArgs,
     /// How long to wait for the answer of a server
     #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
     pub timeout: Duration,
@@ -329,6 +370,14 @@ pub enum KindName {
     Disk,
     /// Links to other clusters
     Link,
+    /// The audit trail, for administrators: admin, login and refused; without --since, of one day
+    Audit,
+    /// Admin commands
+    Admin,
+    /// Logins and registrations
+    Login,
+    /// Logins and admin commands that were not allowed
+    Refused,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -363,8 +412,8 @@ pub enum StoreCommand {
         /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
         #[arg(long, value_name = "ID")]
         node: Option<u32>,
-        /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf
-        /// if it exists]
+        /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+        /// else that of the installed server]
         #[arg(long, value_name = "FILE")]
         nodes: Option<PathBuf>,
     },

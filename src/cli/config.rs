@@ -89,7 +89,7 @@ fn table(rows: &[Row], origin: bool) -> Vec<String> {
     rows.iter().map(line).collect()
 }
 
-fn document(effective: &Effective) -> Value {
+pub(super) fn document(effective: &Effective) -> Value {
     let settings = effective.rows().into_iter().map(|row| {
         let value = json!({ "value": row.shown, "origin": row.origin.to_string() });
         (row.key, value)

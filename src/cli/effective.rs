@@ -1,7 +1,7 @@
 //! The effective configuration of a server: settings, `nodes.conf` and this machine combined. Also
 //! as rows, to show or compare them.
 
-use super::connect::given_or_here;
+use super::installed::given_or_here;
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node, units};
 use crate::tls;
@@ -92,6 +92,8 @@ impl Effective {
         row("insecure_plain", plain.value.to_string(), &plain.origin);
         row("admin", address(self.admin.value), &self.admin.origin);
         row("irc", address(settings.irc.value), &settings.irc.origin);
+        let irc_name = self.irc_name();
+        row("irc_name", irc_name.value, &irc_name.origin);
         row("hooks", address(settings.hooks.value), &settings.hooks.origin);
         row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
         row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
@@ -115,6 +117,12 @@ impl Effective {
             }
         }
         rows
+    }
+
+    #[must_use]
+    pub(super) fn irc_name(&self) -> Given<String> {
+        let usual = || Given::default_of(format!("{}.rustchat", self.nodes.cluster));
+        self.settings.irc_name.clone().unwrap_or_else(usual)
     }
 
     /// The certificate for IRC and webhooks, not yet loaded.

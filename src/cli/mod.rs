@@ -14,6 +14,7 @@ mod output;
 mod setting_args;
 pub(crate) mod signals;
 
+mod archive;
 mod backup;
 mod bench;
 mod chat;
@@ -23,18 +24,25 @@ mod effective;
 mod events;
 mod export;
 mod first_login;
+mod installed;
+mod owner;
+mod pipe;
 mod place;
 mod progress;
 mod proto;
 mod recover;
 mod reload;
 mod search;
+mod selftest;
 mod send;
 mod serve;
 mod service;
+mod setup;
+mod shell;
 mod start;
 mod status;
 mod store;
+mod support_bundle;
 mod systemd;
 mod tail;
 mod talk;
@@ -63,6 +71,7 @@ fn execute(command: Command) -> Outcome {
         Command::Chat(args) => wait_for(chat::run(&args)),
         Command::Search(args) => until_done(search::run(&args), Duration::ZERO),
         Command::Export(args) => until_done(export::run(&args), Duration::ZERO),
+        Command::Irc(command) => wait_for(interruptible(account::irc(&command))),
         Command::Devices(args) => wait_for(interruptible(account::devices(&args))),
         Command::Logout(args) => wait_for(interruptible(account::logout(&args))),
         Command::Passwd(args) => wait_for(interruptible(account::passwd(&args))),
@@ -71,6 +80,7 @@ fn execute(command: Command) -> Outcome {
         Command::Dash(args) => wait_for(dash::run(&args)),
         Command::Demo(args) => wait_for(demo::run(&args)),
         Command::Bench(args) => wait_for(bench::run(&args)),
+        Command::Verify(args) => wait_for(operate::verify(&args)),
         Command::Health(args) => wait_for(operate::health(&args)),
         Command::Member(args) => wait_for(operate::member(&args.command)),
         Command::Leader(args) => wait_for(operate::leader(&args.command)),
@@ -79,8 +89,16 @@ fn execute(command: Command) -> Outcome {
         Command::Keys(args) => keys::run(&args.command),
         Command::Registration(args) => wait_for(operate::registration(&args)),
         Command::Rooms(args) => wait_for(operate::rooms(&args.command)),
+        Command::Hook(command) => wait_for(operate::hooks::hook(&command)),
+        Command::Bot(command) => wait_for(operate::hooks::bot(&command)),
+        Command::Retention(args) => wait_for(operate::space::retention(&args)),
+        Command::Quota(args) => wait_for(operate::space::quota(&args)),
         Command::Link(args) => wait_for(operate::link(&args.command)),
+        Command::User(args) => wait_for(operate::user(&args.command)),
         Command::Invite(args) => wait_for(operate::invite(&args)),
+        Command::Setup(args) => setup::run(&args),
+        Command::Selftest(args) => selftest::run(&args),
+        Command::SupportBundle(args) => wait_for(support_bundle::run(&args)),
         Command::Proto => proto::run(),
         Command::Store(args) => store::run(&args.command),
         Command::Config(args) => config::run(&args.command),

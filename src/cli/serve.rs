@@ -31,6 +31,7 @@ const ASK: Duration = Duration::from_millis(100);
 
 /// Runs one server until a signal stops it.
 pub(super) async fn run(args: &ServeArgs) -> Outcome {
+    super::service::rejoin_as_service(args)?;
     // Before anything else, so that SIGHUP does not kill the process from here on.
     let (mut signals, hangups) = (Signals::for_a_server()?, Hangups::new()?);
     let (stop, mut manager) = (CancellationToken::new(), Manager::new());
@@ -65,7 +66,8 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
             Security::PLAIN
         }
     };
-    let config = ServerConfig { keys, ..server_config(args, &running, &data) };
+    let first_commands = super::setup::invitations::commands(&running.keys.value)?;
+    let config = ServerConfig { keys, first_commands, ..server_config(args, &running, &data) };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
     let told = Box::pin(print_start(running.clone(), security, data.pristine, listening));
@@ -224,12 +226,14 @@ fn server_config(args: &ServeArgs, running: &Effective, data: &Data) -> ServerCo
         cluster: data.cluster,
         founders: data.founders,
         founding_id: data.id,
+        first_commands: Vec::new(),
         node_id: running.own.node_id,
         nodes: running.nodes.nodes.iter().map(seat).collect(),
         client_listen: running.client_listen,
         peer_listen: running.peer_listen,
         admin_listen: running.admin.value,
         irc_listen: running.settings.irc.value,
+        irc_name: running.irc_name().value,
         hooks_listen: running.settings.hooks.value,
         public_certificate: running.public_certificate().map(Arc::new),
         audit_days: running.settings.audit_days.value,
@@ -290,6 +294,11 @@ async fn print_start(
             print_line(&format!("for nodes.conf: cluster_id = \"{}\"", now.cluster));
         }
         print_line(&format!("server {leader} leads in term {}", now.term));
+        if now.registration == "open" {
+            print_line(
+                "registration is open: anybody may register until you run `rustchat registration invite`",
+            );
+        }
         // Ignored: at worst, the cluster is not recorded.
         drop(tokio::task::spawn_blocking(move || data::note(&running, now.cluster)).await);
         return;

@@ -48,6 +48,9 @@ pub struct SettingArgs {
     /// Address for IRC clients, such as 0.0.0.0:6697 [default: off]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("irc"))]
     pub irc: Option<String>,
+    /// The server's name in IRC replies [default: CLUSTER.rustchat]
+    #[arg(long, value_name = "HOST", value_parser = checked("irc_name"))]
+    pub irc_name: Option<String>,
     /// Address for webhooks, such as 0.0.0.0:7443 [default: off]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("hooks"))]
     pub hooks: Option<String>,
@@ -112,6 +115,7 @@ impl SettingArgs {
             ("insecure_plain", &plain),
             ("admin", &self.admin),
             ("irc", &self.irc),
+            ("irc_name", &self.irc_name),
             ("hooks", &self.hooks),
             ("tls_cert", &self.tls_cert),
             ("tls_key", &self.tls_key),

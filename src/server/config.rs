@@ -30,6 +30,8 @@ pub struct ServerConfig {
     pub founders: Founders,
     /// The ID for a cluster founded by this server; `None`: a random one.
     pub founding_id: Option<ClusterId>,
+    /// Follow the founding, if this server founds the cluster.
+    pub first_commands: Vec<crate::chat::command::Command>,
     pub node_id: u32,
     /// All servers, including this one.
     pub nodes: Vec<NodeConfig>,
@@ -38,6 +40,8 @@ pub struct ServerConfig {
     /// HTTP address for probes, metrics and admin commands; `None`: disabled.
     pub admin_listen: Option<SocketAddr>,
     pub irc_listen: Option<SocketAddr>,
+    /// The server's name in IRC replies.
+    pub irc_name: String,
     pub hooks_listen: Option<SocketAddr>,
     /// The operator's certificate for IRC and webhooks.
     pub public_certificate: Option<Arc<PublicCertificate>>,

@@ -1,14 +1,18 @@
 //! State that the tasks of a server share.
 
+use super::audit::Audit;
 use super::disk_full;
 use super::gateway::{GatewayAddress, Gateways};
 use super::hub::Hub;
+use super::last_backup::LastBackup;
+use super::liveness::Liveness;
 use super::login_limits::PendingLogins;
 use super::login_limits::passwords::{HashQueue, Throttle};
 use super::placement::Placement;
 use super::read_markers::ReadMarkers;
 use super::search::Searches;
 use super::session::SessionContext;
+use crate::client::security::Security;
 use crate::federation::LinkStatuses;
 use crate::federation::guest_slots::GuestSlots;
 use crate::raft::NodeStatus;
@@ -32,6 +36,8 @@ pub(crate) struct ServerContext {
     pub node: Node,
     pub store: Arc<dyn Store>,
     pub hub: Hub,
+    pub audit: Audit,
+    pub liveness: watch::Receiver<Liveness>,
     pub passwords: HashQueue,
     pub throttle: Mutex<Throttle>,
     pub placement: Mutex<Placement>,
@@ -41,6 +47,7 @@ pub(crate) struct ServerContext {
     /// Bytes of message bodies that all sessions hold.
     pub held: AtomicUsize,
     pub counts: MessageCounts,
+    pub last_backup: LastBackup,
     /// When this process started.
     pub started: Instant,
     /// Devices that were told that the disks are full.
@@ -82,6 +89,13 @@ impl ServerContext {
         let status = self.node.status();
         let status = status.borrow();
         servers(&self.setup.servers, &status.members, &status.said)
+    }
+
+    /// How the other servers prove their identity on their client ports.
+    #[must_use]
+    pub(crate) fn security(&self) -> Security {
+        let key = self.keys.as_ref().map(|identity| identity.keys().fingerprint);
+        key.map_or(Security::PLAIN, |key| Security::of(Some(key)))
     }
 
     /// The setup for a new session.

@@ -1,6 +1,7 @@
 //! Runs a server: opens its store and serves clients with a Raft node on it. While the database is
 //! unavailable the server waits, then serves again in the same process and on the same port.
 
+use super::audit::{self, Audit};
 use super::bind::bind;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use super::context::{ServerContext, cluster_state};
@@ -8,6 +9,7 @@ use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links;
 use super::gateway::Gateways;
 use super::hub::Hub;
+use super::integrity;
 use super::listener::{self, ClientListener};
 use super::liveness::{self, Liveness};
 use super::login_limits::passwords::HashQueue;
@@ -202,6 +204,15 @@ impl Supervisor {
                     let OpenedStore { store: new, fresh } = open_replacement(&self.config).await?;
                     (store, self.fresh) = (new, fresh);
                 }
+                // A restart would meet the same entry. The process stays, so that it can say so.
+                Err(ServeError::Data(why))
+                    if self.responder.as_ref().is_some_and(Responder::is_poisoned) =>
+                {
+                    tracing::error!(why, "poison entry: this server only reports its status now");
+                    let stopped = self.gateways.refuse_during(self.stop.cancelled());
+                    liveness::alive_during(&self.liveness, stopped).await;
+                    return Err(ServeError::Data(why));
+                }
                 served => {
                     served?;
                     return Ok(closed?);
@@ -257,6 +268,7 @@ impl Supervisor {
             self.refused = !replica::is_newer(&**store).await;
         }
         let (mut replica, state) = loaded?;
+        replica.set_first_commands(&self.config.first_commands);
         if let Some(cluster) = self.config.founding_id {
             replica.set_founding_id(cluster);
         }
@@ -293,12 +305,15 @@ impl Supervisor {
             store,
             hub,
             passwords,
+            audit: Audit::new(self.config.data.join("audit"), self.config.audit_days),
+            liveness: self.liveness.subscribe(),
             throttle: Default::default(),
             placement: Default::default(),
             marks: Default::default(),
             searches: Default::default(),
             held: Default::default(),
             counts: Default::default(),
+            last_backup: super::last_backup::LastBackup::load(&self.config),
             started: self.started,
             keys: self.config.keys.clone(),
             tls: self.listener.tls().cloned(),
@@ -314,11 +329,23 @@ impl Supervisor {
         });
         let tasks = TaskTracker::new();
         self.start_accepting(&ctx, &tasks, cluster_now, drained).await;
+        self.until_stopped(ctx, tasks, thread).await
+    }
+
+    /// Waits until the node stops or the server is stopped, and then ends everything that it runs.
+    async fn until_stopped(
+        &mut self,
+        ctx: Arc<ServerContext>,
+        tasks: TaskTracker,
+        thread: JoinHandle<()>,
+    ) -> Result<(), ServeError> {
+        let node = ctx.node.clone();
         let reason = tokio::select! {
             () = self.stop.cancelled() => None,
             reason = node.stopping() => Some(reason),
         };
-        if let Some(StopReason::Unavailable(_)) = &reason {
+        let is_poisoned = reason.is_some() && ctx.setup.state.integrity().poison().is_some();
+        if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
             ctx.stop.cancel();
             self.responder = Some(Responder::open(self.listener.clone(), status::statement(&ctx)));
         }
@@ -376,8 +403,16 @@ impl Supervisor {
         }
         self.phase.send_replace(admin::ServerPhase::Serving(Arc::clone(ctx)));
         tasks.spawn(listener::accept(Arc::clone(ctx), self.listener.clone(), tasks.clone()));
+        if let Some(listener) = self.gateways.irc.clone() {
+            let name = self.config.irc_name.clone();
+            tasks.spawn(super::irc::accept(Arc::clone(ctx), listener, name, tasks.clone()));
+        }
+        if let Some(listener) = self.gateways.hooks.clone() {
+            tasks.spawn(super::hooks::accept(Arc::clone(ctx), listener, tasks.clone()));
+        }
         tasks.spawn(links::pull_all(Arc::clone(ctx), tasks.clone()));
         tasks.spawn(watchers::marks(Arc::clone(ctx)));
+        tasks.spawn(super::space::run(Arc::clone(ctx)));
         tasks.spawn(presence::run(Arc::clone(ctx)));
         tasks.spawn(liveness::follow(Arc::clone(ctx), self.liveness.clone()));
         tasks.spawn(watchers::cluster(Arc::clone(ctx), cluster_now));
@@ -385,6 +420,8 @@ impl Supervisor {
         if let Some(certificate) = self.config.public_certificate.clone() {
             tasks.spawn(certificate_renewal::follow_public(certificate, ctx.stop.clone()));
         }
+        tasks.spawn(audit::run(Arc::clone(ctx)));
+        tasks.spawn(integrity::watch(Arc::clone(ctx)));
         tasks.spawn(watchers::disk(Arc::clone(ctx)));
         tasks.spawn(watchers::drained(Arc::clone(ctx), drained));
         let seek = DiscoveryConfig {

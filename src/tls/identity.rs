@@ -47,6 +47,12 @@ pub enum Validity {
 }
 
 impl NodeKeys {
+    /// SHA-256 of the node's own certificate, by which other programs pin it.
+    pub(crate) fn certificate_hash(&self) -> Vec<u8> {
+        let own = self.certified.cert.first().map_or(&[][..], |der| der.as_ref());
+        ring::digest::digest(&ring::digest::SHA256, own).as_ref().to_vec()
+    }
+
     /// Whether the certificate is valid at this time.
     #[must_use]
     pub fn validity(&self, now: SystemTime) -> Validity {

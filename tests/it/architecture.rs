@@ -6,7 +6,7 @@ use rustchat::cli::args::Cli;
 use std::path::PathBuf;
 
 /// The other modules that each module of `src` may use. A module that is missing here may use none.
-const EDGES: [(&str, &[&str]); 21] = [
+const EDGES: [(&str, &[&str]); 23] = [
     ("limits", &[]),
     ("priority", &[]),
     ("clock", &[]),
@@ -20,6 +20,8 @@ const EDGES: [(&str, &[&str]); 21] = [
     ("raft", &["store", "wire", "chat", "tls", "clock", "limits"]),
     ("report", &["wire", "chat", "limits"]),
     ("client", &["discovery", "report", "wire", "chat", "tls", "clock", "limits"]),
+    ("hooks", &["chat", "limits"]),
+    ("irc", &["wire", "chat", "clock", "limits"]),
     ("federation", &["client", "wire", "chat", "tls", "limits"]),
     (
         "server",
@@ -27,6 +29,8 @@ const EDGES: [(&str, &[&str]); 21] = [
             "raft",
             "store",
             "federation",
+            "hooks",
+            "irc",
             "client",
             "report",
             "discovery",
@@ -39,7 +43,7 @@ const EDGES: [(&str, &[&str]); 21] = [
         ],
     ),
     ("ui", &["client", "report", "chat", "wire", "clock", "limits"]),
-    ("bench", &["client", "chat", "wire", "tls", "priority", "limits"]),
+    ("bench", &["client", "irc", "chat", "wire", "tls", "priority", "limits"]),
     ("cli", ALL),
     ("demo", ALL),
     ("main", ALL),
@@ -56,6 +60,8 @@ const ALL: &[&str] = &[
     "discovery",
     "limits",
     "federation",
+    "hooks",
+    "irc",
     "priority",
     "raft",
     "report",

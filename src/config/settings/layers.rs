@@ -21,7 +21,7 @@ pub(in crate::config) enum Kind {
 }
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 21] = [
+const TABLE: [(&str, Kind); 22] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -31,6 +31,7 @@ const TABLE: [(&str, Kind); 21] = [
     ("insecure_plain", Kind::Switch),
     ("admin", Kind::Text),
     ("irc", Kind::Text),
+    ("irc_name", Kind::Text),
     ("hooks", Kind::Text),
     ("tls_cert", Kind::Text),
     ("tls_key", Kind::Text),

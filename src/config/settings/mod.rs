@@ -21,8 +21,16 @@ pub const FILE_VARIABLE: &str = "RUSTCHAT_CONFIG";
 /// The systemd credential with the database URL.
 pub const STORE_CREDENTIAL: &str = "store";
 /// Variables that other commands read, and that must not cause a warning.
-const OTHER_VARIABLES: [&str; 4] =
-    [FILE_VARIABLE, "RUSTCHAT_CHAT_CONFIG", "RUSTCHAT_DISCOVERY", "RUSTCHAT_STATE"];
+const OTHER_VARIABLES: [&str; 8] = [
+    FILE_VARIABLE,
+    "RUSTCHAT_CHAT_CONFIG",
+    "RUSTCHAT_DISCOVERY",
+    "RUSTCHAT_STATE",
+    "RUSTCHAT_OPERATOR",
+    "RUSTCHAT_OPERATOR_PASSWORD_FILE",
+    "RUSTCHAT_OPERATOR_SERVER",
+    "RUSTCHAT_OPERATOR_FINGERPRINT",
+];
 /// Prefix of the variables for tests, which servers started by a test inherit.
 const TEST_VARIABLES: &str = "RUSTCHAT_TEST_";
 
@@ -132,6 +140,8 @@ pub struct Settings {
     pub admin: Option<Given<Option<SocketAddr>>>,
     /// Address for IRC clients; `None` turns it off.
     pub irc: Given<Option<SocketAddr>>,
+    /// The server's name in IRC replies.
+    pub irc_name: Option<Given<String>>,
     /// Address for webhooks; `None` turns it off.
     pub hooks: Given<Option<SocketAddr>>,
     /// Certificate chain for IRC and webhooks. It is set together with `tls_key`.
@@ -188,15 +198,18 @@ impl Sources {
     /// Reads and checks all settings. Returns all errors, each with its file and line, variable or
     /// flag.
     pub fn load(&self) -> Result<Settings, Vec<ConfigError>> {
+        let (settings, wrong) = self.load_valid();
+        if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
+    }
+
+    /// The settings with defaults in place of the invalid ones, and the errors.
+    pub(crate) fn load_valid(&self) -> (Settings, Vec<ConfigError>) {
         let mut layers = Layers::gather(self);
         let settings = read(&mut layers, self);
         check_gateways(&mut layers, &settings);
         let mut wrong = layers.wrong;
-        if wrong.is_empty() {
-            return Ok(settings);
-        }
         wrong.dedup();
-        Err(wrong)
+        (settings, wrong)
     }
 }
 
@@ -215,6 +228,7 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
             .unwrap_or_else(|| Given::default_of(false)),
         admin: layers.take("admin", admin),
         irc: layers.take("irc", irc).unwrap_or_else(|| Given::default_of(None)),
+        irc_name: layers.take("irc_name", irc_name),
         hooks: layers.take("hooks", hooks).unwrap_or_else(|| Given::default_of(None)),
         tls_cert: layers.path("tls_cert"),
         tls_key: layers.path("tls_key"),
@@ -330,6 +344,17 @@ fn irc(text: &str) -> Result<Option<SocketAddr>, String> {
     listener(text, "0.0.0.0:6697")
 }
 
+/// IRC clients tell a server from a user by the dot.
+fn irc_name(text: &str) -> Result<String, String> {
+    let is_label = |label: &str| {
+        !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    match text.len() < 64 && text.contains('.') && text.split('.').all(is_label) {
+        true => Ok(text.to_owned()),
+        false => Err(format!("{text:?} is not a host name with a dot, such as \"chat.example\"")),
+    }
+}
+
 fn hooks(text: &str) -> Result<Option<SocketAddr>, String> {
     listener(text, "0.0.0.0:7443")
 }
@@ -381,6 +406,7 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "log.format" => format(text).map(drop),
         "log.keep" | "audit_days" => days::<u16>(text).map(drop),
         "irc" => irc(text).map(drop),
+        "irc_name" => irc_name(text).map(drop),
         "hooks" => hooks(text).map(drop),
         _ => Ok(()),
     }

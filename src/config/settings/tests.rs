@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 21] = [
+const VALUES: [(&str, [&str; 3]); 22] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -32,6 +32,7 @@ const VALUES: [(&str, [&str; 3]); 21] = [
     ("insecure_plain", ["true", "false", "true"]),
     ("admin", ["\"127.0.0.1:1\"", "127.0.0.1:2", "off"]),
     ("irc", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
+    ("irc_name", ["\"a.example\"", "b.example", "c.example"]),
     ("hooks", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
     ("tls_cert", ["", "", ""]),
     ("tls_key", ["", "", ""]),
@@ -66,6 +67,7 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "insecure_plain" => of(&settings.insecure_plain, |on| on.to_string()),
         "admin" => of(settings.admin.as_ref().unwrap(), address),
         "irc" => of(&settings.irc, address),
+        "irc_name" => of(settings.irc_name.as_ref().unwrap(), |name| name),
         "hooks" => of(&settings.hooks, address),
         "audit_days" => of(&settings.audit_days, |days| days.to_string()),
         "links" => of(&settings.links, |links| links.join(",")),

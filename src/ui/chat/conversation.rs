@@ -229,6 +229,8 @@ pub(crate) struct Chat {
     pub editor: Editor,
     /// The text in the input is about another message.
     pub intent: Option<Intent>,
+    /// Retention has removed the messages up to this sequence number, as far as pages have shown.
+    pub removed_upto: u64,
     /// A page of history was requested.
     pub fetching: bool,
     /// No page is requested before this time. Unix time in milliseconds.
@@ -273,6 +275,7 @@ impl Chat {
             unfolded: BTreeSet::new(),
             editor: Editor::default(),
             intent: None,
+            removed_upto: 0,
             fetching: false,
             fetch_after_ms: 0,
             fetch_failures: 0,
@@ -292,7 +295,7 @@ impl Chat {
             room.forget_counts();
         }
         (self.last_seq, self.read, self.last_own) = (0, 0, 0);
-        (self.quiet, self.mentions) = (0, 0);
+        (self.quiet, self.mentions, self.removed_upto) = (0, 0, 0);
         (self.unread_again, self.told) = (UnreadAgain::default(), (0, 0));
         self.written.clear();
         self.messages.clear();
@@ -327,7 +330,15 @@ impl Chat {
     /// Sequence number of the first message that the user may see.
     #[must_use]
     pub(crate) fn first(&self) -> u64 {
-        self.room.as_ref().map_or(1, |room| room.info.visible_from.max(1))
+        let visible = self.room.as_ref().map_or(1, |room| room.info.visible_from);
+        visible.max(self.removed_upto.saturating_add(1))
+    }
+
+    /// Drops the messages that retention has removed.
+    pub(super) fn remove_upto(&mut self, me: Option<UserId>, seq: u64) {
+        self.removed_upto = self.removed_upto.max(seq.min(self.last_seq));
+        self.unload(self.first());
+        self.set_read(me, self.removed_upto);
     }
 
     /// Whether the user may read and write here: always, except in rooms that they have left or are

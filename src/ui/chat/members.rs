@@ -86,6 +86,7 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         Note::Created
         | Note::Invited(_)
         | Note::Unbanned(_)
+        | Note::Voice(..)
         | Note::Topic(_)
         | Note::Renamed(_)
         | Note::Set(..) => {}

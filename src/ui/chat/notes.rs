@@ -66,6 +66,8 @@ fn part(by: String, note: Option<&Note>) -> Part {
         Note::Invited(name) => names(&format!("{by} invited "), guest(name), ""),
         Note::Removed(name) => names(&format!("{by} removed "), guest(name), ""),
         Note::Banned(name) => names(&format!("{by} banned "), name.clone(), ""),
+        Note::Voice(name, true) => names(&format!("{by} gave voice to "), name.clone(), ""),
+        Note::Voice(name, false) => names(&format!("{by} took voice from "), name.clone(), ""),
         Note::Unbanned(name) => names(&format!("{by} unbanned "), name.clone(), ""),
         Note::Role(name, role) => names(&format!("now {}: ", role_word(*role)), name.clone(), ""),
         Note::Topic(text) if text.is_empty() => whole(format!("{by} removed the topic")),

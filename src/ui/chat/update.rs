@@ -431,7 +431,12 @@ fn page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) 
     let now_ms = model.now_ms;
     let mut new = 0;
     for run in result.iter().flatten() {
-        new += put_run(model, key, run);
+        if !run.is_placeholder() {
+            new += put_run(model, key, run);
+        } else if let (me, Some(chat)) = (model.me, model.chat_mut(key)) {
+            chat.remove_upto(me, run.last_seq());
+            new += 1;
+        }
     }
     let Some(chat) = model.chat_mut(key) else { return };
     chat.fetching = false;

@@ -166,6 +166,12 @@ impl Painter<'_> {
     fn start(&self, chat: &Chat) -> String {
         let notes = chat.peer.is_some() && chat.peer == self.model.me;
         let name = &chat.title;
+        // Joining hides only the messages before it.
+        let is_cut =
+            chat.room.as_ref().is_some_and(|room| (1..chat.first()).contains(&room.info.since));
+        if chat.is_joined() && (is_cut || chat.removed_upto > 0) {
+            return "Earlier messages are no longer kept".to_owned();
+        }
         if let Some(room) = &chat.room {
             return match room.info.role {
                 RoomRole::Invited => {

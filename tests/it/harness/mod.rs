@@ -21,7 +21,7 @@ pub use crate::support::wait::{wait_until, watch};
 pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 pub use forward::Forward;
 pub use node::{PROGRAM, copy, program};
-pub use person::{Person, Said, Talk, ends, texts};
+pub use person::{Guard, Person, Said, Talk, ends, texts};
 pub use proxy::Path;
 pub use pty::Terminal;
 pub use raw::Raw;

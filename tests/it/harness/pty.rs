@@ -42,9 +42,19 @@ impl Terminal {
         words: impl IntoIterator<Item = W>,
         environment: &[(&str, &str)],
     ) -> Self {
+        Self::run_program(env!("CARGO_BIN_EXE_rustchat"), home, words, environment)
+    }
+
+    /// The same for any program.
+    pub fn run_program<W: AsRef<OsStr>>(
+        program: &str,
+        home: &Path,
+        words: impl IntoIterator<Item = W>,
+        environment: &[(&str, &str)],
+    ) -> Self {
         let size = PtySize { rows: 24, cols: 80, pixel_width: 0, pixel_height: 0 };
         let pair = native_pty_system().openpty(size).unwrap();
-        let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_rustchat"));
+        let mut command = CommandBuilder::new(program);
         command.args(words);
         command.cwd(home);
         let dirs = [
