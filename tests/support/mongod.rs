@@ -208,7 +208,9 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
     let mut keeper = Command::new("sh");
     keeper.args(["-c", KEEPER, "sh"]).arg(&log);
     keeper.arg(if remove { home } else { Path::new("") });
-    keeper.args(["mongod", "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25", "--bind_ip"]);
+    // Writes stall while a fifth of the cache is dirty, and hundreds of databases share it.
+    keeper.args(["mongod", "--nounixsocket", "--wiredTigerCacheSizeGB", "2"]);
+    keeper.args(["--setParameter", "diagnosticDataCollectionEnabled=false", "--bind_ip"]);
     keeper.arg(address.ip().to_string()).args(["--port", &address.port().to_string()]);
     keeper.arg("--dbpath").arg(data);
     // In a process group of its own, so that Ctrl+C in the terminal does not stop the script before
