@@ -3,6 +3,10 @@
 use super::caller::Operator;
 use super::reply::answer;
 use super::state::AdminState;
+use crate::client::status::ask_all;
+use crate::limits;
+use crate::report::NodeReport;
+use crate::wire::code::Role;
 use crate::wire::raft::{Member, Order, OrderAnswer, Ordered};
 use crate::wire::statement::MemberView;
 use axum::Json;
@@ -75,6 +79,15 @@ async fn execute(state: &AdminState, wanted: OrderRequest) -> Response {
         let text = "this server is not ready yet";
         return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
     };
+    if let Order::Drain(node_id, true) = ordered.order
+        && all_others_are_drained(state, node_id).await
+    {
+        let text = format!(
+            "all other servers are drained, so the clients of server {node_id} would have nowhere \
+             to go: undrain one first"
+        );
+        return answer(StatusCode::CONFLICT, "refused", &text);
+    }
     match ctx.node.order(ordered).await {
         OrderAnswer::Done(text) => answer(StatusCode::OK, "done", &text),
         OrderAnswer::Refused(text) => answer(StatusCode::CONFLICT, "refused", &text),
@@ -84,6 +97,15 @@ async fn execute(state: &AdminState, wanted: OrderRequest) -> Response {
             answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", "the leader has changed")
         }
     }
+}
+
+/// Whether the other voters that answer are all drained. Only a server itself knows of its drain.
+async fn all_others_are_drained(state: &AdminState, node_id: u32) -> bool {
+    let own = vec![state.client().to_owned()];
+    let rows = ask_all(own, limits::ADMIN_ASKS, None, state.security()).await;
+    let answers = rows.iter().filter_map(NodeReport::fresh);
+    let mut others = answers.filter(|s| s.seat != node_id && s.role != Role::Learner).peekable();
+    others.peek().is_some() && others.all(|s| s.draining)
 }
 
 /// Converts a command. A new address without ports keeps those in `members`.
