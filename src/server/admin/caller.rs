@@ -181,7 +181,9 @@ fn is_address(host: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::support::wait::wait_until;
     use std::net::{TcpListener, TcpStream};
+    use std::time::Duration;
 
     #[test]
     fn the_owner_of_a_connection_is_found_and_of_no_other() {
@@ -205,7 +207,10 @@ mod tests {
             let other = SocketAddr::new(peer.ip(), 1);
             assert!(Caller::new(other, server.local_addr().unwrap()).local_user().is_none());
             drop(client);
-            assert!(caller.local_user().is_none(), "a closed socket has no owner");
+            // A process that another test starts may hold the socket for a moment.
+            wait_until(Duration::from_secs(10), "a closed socket has no owner", || {
+                caller.local_user().is_none().then_some(())
+            });
         }
         let at = |address: &str| address.parse::<SocketAddr>().unwrap();
         assert!(Caller::new(at("10.0.0.1:9"), at("10.0.0.1:7301")).ip().is_loopback());
