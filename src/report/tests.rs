@@ -167,7 +167,8 @@ fn people_get_a_table_that_cannot_act_on_their_terminal() {
     assert_eq!(lines[0], "west: degraded (voter_down); 2 of 3 servers are up, 2 are needed");
     assert!(lines[1].starts_with("ID  ADDRESS"), "{text}");
     assert!(lines[4].ends_with("␛[31mConnection refused"), "{text}");
-    assert_eq!(lines.len(), 5);
+    assert!(lines[5].starts_with("version: ") && lines[5].ends_with("on n1, n2"), "{text}");
+    assert_eq!(lines.len(), 6);
 }
 
 #[test]
@@ -186,7 +187,7 @@ fn a_node_that_waits_for_its_database_says_so_and_why() {
     let json = document(&[ready], &judgement, 0, None);
     assert_eq!(json["nodes"][0]["storage"]["ok"], true);
     let text = table(&nodes, &judgement);
-    assert!(text.ends_with("storage_unavailable (the database␇ is away)"), "{text}");
+    assert!(text.contains("storage_unavailable (the database␇ is away)\n"), "{text}");
 }
 
 /// A cluster with a link to another one.
@@ -238,7 +239,7 @@ fn of_a_link_the_leader_knows_the_line_and_whoever_was_asked_how_far_it_is() {
     );
     assert_eq!((age("seen", 179), age("seen", 181)), (LinkCondition::Seen, LinkCondition::Silent));
     assert_eq!(age("distrusted", 181), LinkCondition::Distrusted);
-    assert!(table(&rows, &judge(&rows)).ends_with("links: east up"));
+    assert!(table(&rows, &judge(&rows)).contains("\nlinks: east up\n"));
     assert_eq!(document(&rows, &judge(&rows), 0, None)["links"][0]["queued"], 11);
 }
 
