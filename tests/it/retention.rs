@@ -1,13 +1,18 @@
 //! Retention and quotas: removed messages are nowhere, and clients that missed them go on.
 
 use crate::edits::change;
-use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
+use crate::harness::{
+    Cluster, Guard, Person, Raw, Stores, ends, over_every_store, texts, wait_until,
+};
 use crate::released::releases;
 use crate::rooms;
+use crate::support::signal::signal;
 use rustchat::chat::command::Target;
 use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::DeviceId;
 use serde_json::Value;
+use std::fs::File;
+use std::path::PathBuf;
 use std::time::Duration;
 
 over_every_store! {
@@ -59,11 +64,23 @@ fn wait_for_removal(cluster: &Cluster, node_id: u32) {
     });
 }
 
-/// What a tail prints up to a text.
-fn read_until(person: &Person, last: &str) -> Vec<String> {
-    let tail = person.tail();
-    wait_until(SOON, last, || tail.said().iter().any(|said| said.text == last).then_some(()));
-    tail.end().into_iter().map(|said| said.text).collect()
+/// `chat --tail` as a process that can be suspended.
+struct Tail {
+    process: Guard,
+    file: PathBuf,
+}
+
+impl Tail {
+    fn start(person: &Person) -> Self {
+        let file = person.home().join("tail.txt");
+        let child = person.chat(&["--tail"]).stdout(File::create(&file).unwrap()).spawn();
+        Self { process: Guard(child.unwrap()), file }
+    }
+
+    /// All output, if it has this text.
+    fn with(&self, text: &str) -> Option<String> {
+        Some(std::fs::read_to_string(&self.file).unwrap()).filter(|all| all.contains(text))
+    }
 }
 
 fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
@@ -87,6 +104,9 @@ fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
         wait_for_removal(&cluster, node_id);
     }
     cluster.up(leader);
+    wait_until(SOON, "the server is back", || {
+        cluster.status().iter().all(|node| node.json["ready"] == true).then_some(())
+    });
     cluster.same_state();
     wait_for_removal(&cluster, leader);
     for node_id in cluster.node_ids() {
@@ -99,19 +119,22 @@ fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
 
 #[test]
 fn clients_that_were_away_go_on_after_the_cut() {
-    let cluster = Cluster::start(1);
+    let mut cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     let old = releases().into_iter().enumerate().map(|(n, dir)| {
         cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&dir.join("rustchat"))
     });
-    let old: Vec<Person> = old.collect();
-    for (device, n) in old.iter().chain([&bob]).zip(0..) {
-        let text = format!("to device {n}");
-        alice.send("bob", &[&text]);
-        read_until(device, &text);
-    }
+    let tails: Vec<Tail> = [bob].into_iter().chain(old).map(|one| Tail::start(&one)).collect();
+    wait_until(SOON, "all devices listen", || {
+        alice.send("bob", &["ping"]);
+        tails.iter().try_for_each(|tail| tail.with("ping").map(drop))
+    });
+    tails.iter().for_each(|tail| signal(tail.process.0.id(), "STOP"));
+    cluster.kill(1);
+    cluster.up(1);
+    cluster.leader();
     // This device never confirms the outcome of its message.
     let mut carol = Raw::connect(cluster.address(1), DeviceId([9; 16]));
     carol.register("carol", "the password of carol");
@@ -130,11 +153,11 @@ fn clients_that_were_away_go_on_after_the_cut() {
     screen.wait_for(SOON, "1 unread");
     screen.keys("\t");
     screen.wait_for(SOON, "Earlier messages are no longer kept");
-    assert_eq!(read_until(&bob, "hello"), ["hello"]);
-    for device in &old {
-        let mut read = read_until(device, "hello");
-        read.dedup();
-        assert_eq!(read, ["(deleted)", "hello"]);
+    for (n, tail) in tails.iter().enumerate() {
+        signal(tail.process.0.id(), "CONT");
+        let out = wait_until(SOON, "the tail goes on", || tail.with("hello"));
+        assert!(!out.contains(SECRET), "{out}");
+        assert!(n > 0 || !out.contains("(deleted)"), "today's client skips them: {out}");
     }
     let mut carol = Raw::connect(cluster.address(1), DeviceId([9; 16]));
     carol.login("carol", "the password of carol");
@@ -174,7 +197,7 @@ fn a_linked_cluster_that_was_away_gets_no_removed_text() {
     let (alice, bob) = (west.person("alice"), east.person("bob"));
     bob.register();
     alice.send("bob@east", &["a secret in time"]);
-    read_until(&bob, "a secret in time");
+    assert!(ends(&bob.run(&["--tail", "--count", "1"], &[]), 0).contains("in time"));
     east.kill_all();
     alice.send("bob@east", &["a late secret", "hello"]);
     keep_one(&west);
