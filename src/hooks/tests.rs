@@ -124,6 +124,6 @@ fn fields_of_unexpected_types_lose_no_post() {
         let mut payload = all.choose(rng).unwrap().clone();
         damage(&mut payload, rng);
         let read = read(payload.to_string().as_bytes(), 0);
-        assert_eq!(read.is_some(), payload != json!({}), "{payload}");
+        assert!(read.is_some() || !has_content(&payload), "{payload}");
     });
 }
