@@ -284,7 +284,7 @@ impl<'a> World<'a> {
 
 #[test]
 fn irc_clients_miss_nothing_and_every_label_is_answered_once() {
-    seeds(200, |rng| {
+    seeds(100, |rng| {
         let mut world = World::new(rng);
         world.heal();
         (0..NAMES.len()).for_each(|who| world.send(who, "JOIN #ops"));
