@@ -405,7 +405,9 @@ fn a_private_room_exists_for_its_members_alone() {
     let said = crate::harness::ends(&output, 64);
     assert!(said.contains("there is no room #board"), "{said}");
     let events = cluster.done(&["events", "--json", "--since", "1h"]);
-    assert!(events.contains("private room") && !events.contains("board"), "{events}");
+    // Only the audit trail names the room. The other events are for everybody.
+    let (audit, public): (Vec<_>, Vec<_>) = events.lines().partition(|e| e.contains("\"via\":"));
+    assert!(audit.concat().contains("board") && !public.concat().contains("board"), "{events}");
 
     assert_eq!(set_role(&mut owner, room, bob.user, RoomRole::Invited), Ok(()));
     assert!(wait_for_role(&mut bob, room, RoomRole::Invited).private);
