@@ -238,7 +238,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let send = snapshot_transfer::send(&self.ctx, self.target, vote, snapshot.snapshot);
         tokio::select! {
             sent = send => sent.map(SnapshotResponse::new).map_err(|why| {
-                tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
+                // It is tried again and again while the server is down.
+                if self.ctx.live().contains(&self.target) {
+                    tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
+                }
                 StreamingError::Unreachable(Unreachable::from_string(why))
             }),
             closed = cancel => Err(StreamingError::Closed(closed)),

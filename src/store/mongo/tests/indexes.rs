@@ -11,7 +11,8 @@ use mongodb::bson::{Bson, Document, doc};
 use std::collections::BTreeMap;
 
 /// Commands without a query.
-const OTHERS: [&str; 5] = ["insert", "createIndexes", "listIndexes", "listCollections", "getMore"];
+const OTHERS: [&str; 6] =
+    ["isMaster", "insert", "createIndexes", "listIndexes", "listCollections", "getMore"];
 /// Appears in the plan of a query that reads a whole collection.
 const SCAN: &str = "COLLSCAN";
 
