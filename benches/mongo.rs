@@ -56,11 +56,11 @@ struct Args {
 }
 
 /// The database of one server.
-struct Place {
+struct ServerDatabase {
     database: Database,
 }
 
-impl Place {
+impl ServerDatabase {
     async fn command(&self, command: Document) -> Result<()> {
         let reply = self.database.run_command(command).await?;
         assert!(!reply.contains_key("writeErrors"), "{reply}");
@@ -194,9 +194,10 @@ async fn measure(uri: &str, args: &Args) -> Result<serde_json::Value> {
     let entries: Vec<_> =
         (0..args.messages.div_ceil(MESSAGES)).map(|_| mongo_documents::of(&town.talk())).collect();
     let run = std::process::id();
-    let place = |number| Place { database: client.database(&format!("driver_{run}_{number}")) };
+    let place =
+        |number| ServerDatabase { database: client.database(&format!("driver_{run}_{number}")) };
     let places: Vec<_> = (1..=args.servers).map(place).collect();
-    try_join_all(places.iter().map(Place::prepare)).await?;
+    try_join_all(places.iter().map(ServerDatabase::prepare)).await?;
     let begin = Instant::now();
     let logged_s = if args.only_messages {
         try_join_all(places.iter().map(|place| place.messages(&entries))).await?;

@@ -56,7 +56,7 @@ impl State {
             RoomAction::Create { .. } => self.has_created(order.change),
             RoomAction::Set { setting, .. } => room.is_some_and(|room| is_set(&room.row, setting)),
             RoomAction::SetRole { user, role } => room.is_some_and(|room| {
-                // Who joins an empty room becomes its owner instead.
+                // A user who joins an empty room becomes its owner instead.
                 let is_applied = |member: &RoomMember| member.changes.contains(&order.change);
                 self.has_role(room, *user, *role) || room.member(*user).is_some_and(is_applied)
             }),

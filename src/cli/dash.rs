@@ -4,7 +4,7 @@
 use super::args::DashArgs;
 use super::connect::find_targets;
 use super::operate::args::AdminArgs;
-use super::operate::{Answer, log_in, send_order};
+use super::operate::{AdminReply, log_in, send_order};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// How long a server may take to answer when a single frame is printed.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Width of a single frame if `COLUMNS` is not set.
 const COLUMNS: usize = 120;
 
@@ -37,7 +37,7 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
         None => find_targets(&args.operator.target(&args.target), &args.seek).await?,
     };
     if once {
-        return print(&dash::ask(addresses, PATIENCE, security).await);
+        return print(&dash::ask(addresses, ANSWER_TIMEOUT, security).await);
     }
     let act = match &args.admin {
         Some(address) => Some(admin(args, address.as_deref()).await?),
@@ -67,9 +67,9 @@ async fn admin(args: &DashArgs, address: Option<&str>) -> Result<Act, Failure> {
         let to = to.clone();
         Box::pin(async move {
             match send_order(&to, &order(action)).await {
-                Ok(Answer::Done(text)) => Ok(text),
-                Ok(Answer::Failed(why)) | Err(why) => Err(why.to_string()),
-                Ok(Answer::Nobody(text) | Answer::Confirm { text, .. }) => Err(text),
+                Ok(AdminReply::Done(text)) => Ok(text),
+                Ok(AdminReply::Failed(why)) | Err(why) => Err(why.to_string()),
+                Ok(AdminReply::Nobody(text) | AdminReply::Confirm { text, .. }) => Err(text),
             }
         })
     }))

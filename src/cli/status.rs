@@ -24,7 +24,7 @@ use tokio::time::Instant;
 /// Interval of `--watch`.
 const AGAIN: Duration = Duration::from_secs(1);
 /// Poll interval of `--wait`.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Clears the terminal and moves the cursor to its top left corner.
 const CLEAR: &str = "\u{1b}[H\u{1b}[2J";
 
@@ -76,18 +76,18 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
     let until = Instant::now() + args.within;
     loop {
         let left = until.saturating_duration_since(Instant::now());
-        let patience = args.timeout.min(left.max(LOOK));
-        let rows = ask_all(targets.clone(), patience, None, security).await;
+        let time_limit = args.timeout.min(left.max(POLL_INTERVAL));
+        let rows = ask_all(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
             print(args, &rows, &judgement)?;
             return Ok(end(judgement.verdict).for_a_goal(goal));
         }
-        if Instant::now() + LOOK >= until {
+        if Instant::now() + POLL_INTERVAL >= until {
             print(args, &rows, &judgement)?;
             return Err(Failure::text(Kind::Again, missed(goal, args.within, &judgement)));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

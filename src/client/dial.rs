@@ -39,14 +39,14 @@ pub struct Conn {
     pub authority: Option<Fingerprint>,
 }
 
-/// Connects to `address` (`host:port`). `patience` limits the connection and the TLS handshake, but
-/// not the DNS lookup before them.
+/// Connects to `address` (`host:port`). `time_limit` limits the connection and the TLS handshake,
+/// but not the DNS lookup before them.
 ///
 /// # Errors
 /// The server cannot be reached in time, or does not have the key that `security` expects
 /// ([`tls::KeyChanged::of`]).
-pub async fn dial(address: &str, patience: Duration, security: Security) -> io::Result<Conn> {
-    dial_from(None, address, patience, security).await
+pub async fn dial(address: &str, time_limit: Duration, security: Security) -> io::Result<Conn> {
+    dial_from(None, address, time_limit, security).await
 }
 
 /// Like [`dial`], from a given local address.
@@ -56,10 +56,10 @@ pub async fn dial(address: &str, patience: Duration, security: Security) -> io::
 pub async fn dial_from(
     from: Option<IpAddr>,
     address: &str,
-    patience: Duration,
+    time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    dial_again(from, address, (LOOK_UP, patience), security).await
+    dial_again(from, address, (LOOK_UP, time_limit), security).await
 }
 
 /// Like [`dial_from`], with separate time limits for the DNS lookup and the connection. For callers
@@ -70,7 +70,7 @@ pub async fn dial_from(
 pub(super) async fn dial_again(
     from: Option<IpAddr>,
     address: &str,
-    (look_up, patience): (Duration, Duration),
+    (look_up, time_limit): (Duration, Duration),
     security: Security,
 ) -> io::Result<Conn> {
     let mut addresses = names::addresses(address, look_up).await?;
@@ -82,7 +82,7 @@ pub(super) async fn dial_again(
             false => tls::connect(stream, security.expected).await,
         }
     };
-    let stream = timeout(patience, connect).await.map_err(|_| io::ErrorKind::TimedOut)??;
+    let stream = timeout(time_limit, connect).await.map_err(|_| io::ErrorKind::TimedOut)??;
     let authority = stream.authority();
     let (reader, writer) = frames(stream, limits::FRAME_SERVER)?;
     Ok(Conn { reader, writer, authority })
@@ -119,7 +119,7 @@ async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> 
 }
 
 /// Connects to a server and asks the question given by `purpose`. Connecting and answering may each
-/// take `patience`; `events_after` is as in [`Hello`]. Returns the answer and the key of the
+/// take `time_limit`; `events_after` is as in [`Hello`]. Returns the answer and the key of the
 /// server's cluster, as in [`Conn`].
 ///
 /// # Errors
@@ -127,12 +127,12 @@ async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> 
 pub async fn ask(
     address: &str,
     purpose: Purpose,
-    patience: Duration,
+    time_limit: Duration,
     events_after: Option<u64>,
     security: Security,
 ) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
-    let conn = dial(address, patience, security);
-    ask_over(conn, purpose, patience, events_after).await
+    let conn = dial(address, time_limit, security);
+    ask_over(conn, purpose, time_limit, events_after).await
 }
 
 /// Like [`ask`], over a connection that is being made.
@@ -142,11 +142,11 @@ pub async fn ask(
 pub async fn ask_over(
     conn: impl Future<Output = io::Result<Conn>>,
     purpose: Purpose,
-    patience: Duration,
+    time_limit: Duration,
     events_after: Option<u64>,
 ) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
     let hello = Hello { purpose, events_after, ..hello() };
-    exchange_hello(conn.await?, hello, patience).await
+    exchange_hello(conn.await?, hello, time_limit).await
 }
 
 /// Fetches a server's welcome without logging in.
@@ -155,12 +155,12 @@ pub async fn ask_over(
 /// As for [`ask`]; or the server accepts no clients at the moment.
 pub(super) async fn identify(
     conn: impl Future<Output = io::Result<Conn>>,
-    patience: Duration,
+    time_limit: Duration,
 ) -> Result<(Welcome, Option<Fingerprint>), ConnError> {
     let device = Some(DeviceId(rand::random()));
     // Prevents a redirect: any server of the cluster will do.
     let hello = Hello { purpose: Purpose::Chat, device, placed: true, ..hello() };
-    match exchange_hello(conn.await?, hello, patience).await? {
+    match exchange_hello(conn.await?, hello, time_limit).await? {
         (ServerMsg::Welcome(welcome), key) => Ok((welcome, key)),
         (ServerMsg::GoAway { text, .. }, _) => Err(io::Error::other(text).into()),
         _ => Err(io::Error::other("it accepts no clients at the moment").into()),
@@ -184,7 +184,7 @@ pub(super) const fn hello() -> Hello {
 async fn exchange_hello(
     mut conn: Conn,
     hello: Hello,
-    patience: Duration,
+    time_limit: Duration,
 ) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
     let answer = async {
         conn.writer.push(&encode_client(&ClientMsg::Hello(hello)));
@@ -193,7 +193,7 @@ async fn exchange_hello(
         let payload = payload.ok_or(io::ErrorKind::UnexpectedEof).map_err(io::Error::from)?;
         Ok((decode_server(payload)?, conn.authority))
     };
-    match timeout(patience, answer).await {
+    match timeout(time_limit, answer).await {
         Ok(result) => result,
         Err(_) => Err(io::Error::from(io::ErrorKind::TimedOut).into()),
     }

@@ -38,7 +38,7 @@ pub(crate) struct ExportOrder {
 
 /// What was exported.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Exported {
+pub(crate) struct Scope {
     pub messages: u64,
     pub events: u64,
     /// Servers that do not answer. Events that only they know are missing.
@@ -59,8 +59,8 @@ pub(crate) async fn export(
     client: &Client,
     order: &ExportOrder,
     out: &mut impl Write,
-) -> Result<Exported, ExportError> {
-    let Place { id, visible_from, other } = find(client, &order.place).await?;
+) -> Result<Scope, ExportError> {
+    let Scope { id, visible_from, other } = find(client, &order.place).await?;
     // Times never fall in conversations without users of other clusters.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
     let times = order.from_ms..order.to_ms;
@@ -68,7 +68,7 @@ pub(crate) async fn export(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(order.format, &order.place);
     out.write_all(transcript.head(order.from_ms, order.to_ms.min(now_ms())).as_bytes())?;
-    let mut exported = Exported { silent, ..Exported::default() };
+    let mut exported = Scope { silent, ..Scope::default() };
     let mut next = first(client, order).await?.max(visible_from);
     let mut is_over = false;
     while !is_over {
@@ -100,7 +100,7 @@ pub(crate) async fn export_to(
     client: &Client,
     order: &ExportOrder,
     file: &Path,
-) -> Result<Exported, ExportError> {
+) -> Result<Scope, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
     let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
     let exported = export(client, order, &mut BufWriter::new(new)).await;
@@ -111,7 +111,7 @@ pub(crate) async fn export_to(
     exported
 }
 
-struct Place {
+struct Scope {
     id: ConversationId,
     /// Seq of the first message that the user may see.
     visible_from: u64,
@@ -120,17 +120,17 @@ struct Place {
 }
 
 /// Finds a room, or the conversation with a user, by name.
-async fn find(client: &Client, name: &str) -> Result<Place, ClientError> {
+async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     let unknown = ClientError::Refused(Refusal::NoSuchConversation);
     if let Some(title) = name.strip_prefix('#') {
         let rooms = client.rooms(title).await?;
         let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
         let visible_from = room.room.map_or(1, |room| room.visible_from);
-        return Ok(Place { id: room.id, visible_from, other: None });
+        return Ok(Scope { id: room.id, visible_from, other: None });
     }
     let other = client.lookup(name).await?;
     let id = other.conversation.ok_or(unknown)?;
-    Ok(Place { id, visible_from: 1, other: Some(other) })
+    Ok(Scope { id, visible_from: 1, other: Some(other) })
 }
 
 /// Seq of a message from which on all messages are read. The server knows which one was the last

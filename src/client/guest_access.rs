@@ -133,13 +133,13 @@ async fn send_hello(
     }
 }
 
-async fn next(conn: &mut Conn, patience: Duration) -> Result<ServerMsg, GuestError> {
+async fn next(conn: &mut Conn, time_limit: Duration) -> Result<ServerMsg, GuestError> {
     let told = async {
         conn.writer.flush_all().await?;
         let frame = conn.reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof);
         Ok::<_, ConnError>(decode_server(frame.map_err(io::Error::from)?)?)
     };
-    let told = timeout(patience, told).await;
+    let told = timeout(time_limit, told).await;
     Ok(told.map_err(|_| GuestError::Lost("the server does not answer".to_owned()))??)
 }
 

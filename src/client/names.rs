@@ -60,7 +60,7 @@ impl From<LookupError> for NoAddress {
     }
 }
 
-type Answer = Result<Vec<IpAddr>, NoAddress>;
+type Resolved = Result<Vec<IpAddr>, NoAddress>;
 
 /// Cache entry of a name.
 #[derive(Default)]
@@ -68,7 +68,7 @@ struct Name {
     /// Addresses from the last successful lookup.
     found: Vec<IpAddr>,
     /// The lookup in progress.
-    running: Option<watch::Receiver<Option<Answer>>>,
+    running: Option<watch::Receiver<Option<Resolved>>>,
 }
 
 static NAMES_SEEN: LazyLock<Mutex<BTreeMap<String, Name>>> = LazyLock::new(Mutex::default);
@@ -90,19 +90,19 @@ pub fn split(server: &str) -> Option<(&str, u16)> {
     (!host.is_empty()).then_some((host, port.parse().ok()?))
 }
 
-/// Resolves `server` (`host:port`) within `patience`.
+/// Resolves `server` (`host:port`) within `time_limit`.
 ///
 /// # Errors
 /// See [`NoAddress`]; or `server` is not of the form `host:port`.
-pub async fn addresses(server: &str, patience: Duration) -> io::Result<Vec<SocketAddr>> {
+pub async fn addresses(server: &str, time_limit: Duration) -> io::Result<Vec<SocketAddr>> {
     let (host, port) = split(server).ok_or(ErrorKind::InvalidInput)?;
     let with_port = |found: Vec<IpAddr>| found.into_iter().map(|ip| (ip, port).into()).collect();
     if let Ok(ip) = host.parse() {
         return Ok(with_port(vec![ip]));
     }
     let (before, mut running) = look_up(host)?;
-    let patience = if before.is_empty() { patience } else { patience.min(AGAIN) };
-    let answer = match timeout(patience, running.wait_for(Option::is_some)).await {
+    let time_limit = if before.is_empty() { time_limit } else { time_limit.min(AGAIN) };
+    let answer = match timeout(time_limit, running.wait_for(Option::is_some)).await {
         Ok(Ok(answer)) => answer.clone().unwrap_or(Err(NoAddress::Unavailable)),
         Ok(Err(_)) => Err(NoAddress::Unavailable),
         Err(_) => Err(NoAddress::Slow),
@@ -115,16 +115,16 @@ pub async fn addresses(server: &str, patience: Duration) -> io::Result<Vec<Socke
     }
 }
 
-/// Checks whether a name has addresses. Blocks for up to `patience`.
+/// Checks whether a name has addresses. Blocks for up to `time_limit`.
 ///
 /// # Errors
 /// See [`NoAddress`].
-pub fn check(host: &str, patience: Duration) -> Result<(), NoAddress> {
+pub fn check(host: &str, time_limit: Duration) -> Result<(), NoAddress> {
     if host.parse::<IpAddr>().is_ok() {
         return Ok(());
     }
     let (_, running) = look_up(host).map_err(|_| NoAddress::Unavailable)?;
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + time_limit;
     loop {
         if let Some(answer) = &*running.borrow() {
             return answer.clone().map(drop);
@@ -138,7 +138,7 @@ pub fn check(host: &str, patience: Duration) -> Result<(), NoAddress> {
 
 /// Returns the cached addresses and the running lookup, which is started if necessary. The lookup
 /// has its own thread, so that a program can exit without waiting for it.
-fn look_up(host: &str) -> io::Result<(Vec<IpAddr>, watch::Receiver<Option<Answer>>)> {
+fn look_up(host: &str) -> io::Result<(Vec<IpAddr>, watch::Receiver<Option<Resolved>>)> {
     with(host, |name| {
         if let Some(running) = &name.running {
             return Ok((name.found.clone(), running.clone()));
@@ -162,7 +162,7 @@ fn look_up(host: &str) -> io::Result<(Vec<IpAddr>, watch::Receiver<Option<Answer
     })
 }
 
-fn ask_system(host: &str) -> Answer {
+fn ask_system(host: &str) -> Resolved {
     let hints = AddrInfoHints { socktype: SockType::Stream.into(), ..AddrInfoHints::default() };
     let mut found = Vec::new();
     for entry in getaddrinfo(Some(host), None, Some(hints))?.flatten() {

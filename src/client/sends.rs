@@ -50,7 +50,7 @@ pub(super) struct Sends {
     window: Option<(u64, usize)>,
     paused_until: u64,
     progress_at: u64,
-    patience: u64,
+    time_limit: u64,
     /// The last reported gap, and when it was reported.
     gap: Option<(u64, u64)>,
 }
@@ -68,7 +68,7 @@ impl Sends {
             window: None,
             paused_until: 0,
             progress_at: 0,
-            patience: PATIENCE_MS,
+            time_limit: PATIENCE_MS,
             gap: None,
         }
     }
@@ -125,7 +125,7 @@ impl Sends {
         }
         self.window = Some((u64::from(window.max(1)), bytes as usize));
         self.paused_until = 0;
-        self.patience = PATIENCE_MS;
+        self.time_limit = PATIENCE_MS;
         self.gap = None;
         self.rewind(now);
     }
@@ -272,7 +272,7 @@ impl Sends {
         }
         self.next = self.next.max(self.acked + 1);
         self.progress_at = now;
-        self.patience = PATIENCE_MS;
+        self.time_limit = PATIENCE_MS;
         if let Outcome::Accepted { conversation, at_ms } = outcome.outcome
             && count > 0
         {
@@ -298,8 +298,8 @@ impl Sends {
 
     /// Resends messages that have been in flight for too long.
     pub(super) fn tick(&mut self, now: u64) {
-        if self.next > self.acked + 1 && now >= self.progress_at + self.patience {
-            self.patience = (self.patience * 2).min(PATIENCE_MAX_MS);
+        if self.next > self.acked + 1 && now >= self.progress_at + self.time_limit {
+            self.time_limit = (self.time_limit * 2).min(PATIENCE_MAX_MS);
             self.rewind(now);
         }
     }
@@ -312,6 +312,6 @@ impl Sends {
             return None;
         }
         let paused = self.next == self.acked + 1;
-        Some(if paused { self.paused_until } else { self.progress_at + self.patience })
+        Some(if paused { self.paused_until } else { self.progress_at + self.time_limit })
     }
 }

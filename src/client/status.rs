@@ -175,7 +175,7 @@ pub(crate) async fn read_back(
     rows: &[NodeReport],
     timeline: &mut Timeline,
     from_ms: u64,
-    (patience, security): (Duration, Security),
+    (time_limit, security): (Duration, Security),
 ) {
     let from_ms = from_ms.saturating_sub(SKEW_MS);
     for row in rows {
@@ -184,7 +184,7 @@ pub(crate) async fn read_back(
         // Event IDs are derived from the time in microseconds.
         let mut after = from_ms.saturating_mul(1000).max(1);
         while after < first {
-            let page = ask(row.addr.clone(), patience, Some(after), security).await;
+            let page = ask(row.addr.clone(), time_limit, Some(after), security).await;
             timeline.take(&page);
             let last = page.fresh().and_then(|status| status.events.last()).map(|event| event.id);
             match last.filter(|last| *last > after) {

@@ -64,14 +64,14 @@ pub(crate) enum AnswerUse {
 pub(crate) async fn ask(
     targets: &[SocketAddr],
     purpose: Purpose,
-    patience: ResponseTimeout,
+    time_limit: ResponseTimeout,
     judge: impl Fn(&Answer) -> AnswerUse + Send,
 ) -> io::Result<Vec<Answer>> {
     let socket = socket()?;
     let nonce: [u8; 16] = rand::random();
     let question = encode_question(&Question { version: wire::VERSION, nonce, purpose });
     let begin = Instant::now();
-    let mut deadline = begin + patience.silence;
+    let mut deadline = begin + time_limit.silence;
     let mut again = interval_at(begin + REPEAT, REPEAT);
     let mut answers: Vec<Answer> = Vec::new();
     send_all(&socket, &question, targets).await?;
@@ -100,7 +100,7 @@ pub(crate) async fn ask(
                     }
                     AnswerUse::Keep => answers.push(answer),
                 }
-                deadline = deadline.min(Instant::now() + patience.others);
+                deadline = deadline.min(Instant::now() + time_limit.others);
             }
             _ = again.tick() => send_all(&socket, &question, targets).await?,
         }

@@ -62,20 +62,22 @@ fn here(port: u16) -> Vec<SocketAddr> {
     vec![SocketAddr::from(([127, 255, 255, 255], port))]
 }
 
-const PATIENCE: ResponseTimeout =
+const ANSWER_TIMEOUT: ResponseTimeout =
     ResponseTimeout { silence: Duration::from_secs(3), others: Duration::from_millis(300) };
 
 #[tokio::test]
 async fn of_three_servers_on_one_machine_the_leader_alone_answers() {
     let port = free_port();
     let servers: Vec<_> = (1..=3).map(|node_id| server(port, 7, node_id, node_id == 2)).collect();
-    let found = ask(&here(port), Purpose::Client, PATIENCE, |_| AnswerUse::Take).await.unwrap();
+    let found =
+        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap();
     assert_eq!(found.iter().map(|a| a.leader.seat).collect::<Vec<_>>(), [2]);
     assert_eq!(found[0].cluster, ClusterId([7; 16]));
     servers[1].leads.store(false, Ordering::SeqCst);
     servers[0].leads.store(true, Ordering::SeqCst);
-    let found =
-        ask(&here(port), Purpose::Client, PATIENCE, |a| take(a.leader.seat == 1)).await.unwrap();
+    let found = ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |a| take(a.leader.seat == 1))
+        .await
+        .unwrap();
     assert_eq!(found.iter().map(|a| a.leader.seat).collect::<Vec<_>>(), [1]);
 }
 
@@ -83,7 +85,8 @@ async fn of_three_servers_on_one_machine_the_leader_alone_answers() {
 async fn several_clusters_are_told_apart_and_the_wanted_one_ends_the_wait() {
     let port = free_port();
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
-    let found = ask(&here(port), Purpose::Client, PATIENCE, |_| AnswerUse::Keep).await.unwrap();
+    let found =
+        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Keep).await.unwrap();
     let mut clusters: Vec<_> = found.iter().map(|a| a.cluster_name.as_str()).collect();
     clusters.sort_unstable();
     assert_eq!(clusters, ["c1", "c2"]);
@@ -102,13 +105,16 @@ async fn who_may_not_answer_has_no_socket() {
     let port = free_port();
     let server = server(port, 1, 1, false);
     let silence = Duration::from_millis(300);
-    let patience = ResponseTimeout { silence, others: silence };
-    assert_eq!(ask(&here(port), Purpose::Client, patience, |_| AnswerUse::Take).await.unwrap(), []);
+    let time_limit = ResponseTimeout { silence, others: silence };
+    assert_eq!(
+        ask(&here(port), Purpose::Client, time_limit, |_| AnswerUse::Take).await.unwrap(),
+        []
+    );
     // The port is not shared here, so this works only if no server has it.
     drop(UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).unwrap());
     server.leads.store(true, Ordering::SeqCst);
     assert_eq!(
-        ask(&here(port), Purpose::Client, PATIENCE, |_| AnswerUse::Take).await.unwrap().len(),
+        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
         1
     );
 }
@@ -118,7 +124,7 @@ async fn an_answer_is_never_longer_than_its_question_and_nothing_else_is_answere
     let port = free_port();
     let _server = server(port, 1, 1, true);
     assert_eq!(
-        ask(&here(port), Purpose::Client, PATIENCE, |_| AnswerUse::Take).await.unwrap().len(),
+        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
         1
     );
     let socket = tokio::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
@@ -158,7 +164,8 @@ fn at(port: u16) -> UdpSocket {
 async fn servers_that_are_made_to_ask_each_other_stay_silent() {
     let port = free_port();
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
-    let found = ask(&here(port), Purpose::Client, PATIENCE, |_| AnswerUse::Keep).await.unwrap();
+    let found =
+        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Keep).await.unwrap();
     assert_eq!(found.len(), 2, "both have their sockets open");
     let (spoofed, honest) = (at(port), at(0));
     let question =

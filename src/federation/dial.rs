@@ -162,7 +162,7 @@ impl LinkConnection {
     pub async fn ask(
         &mut self,
         ask: &LinkAsk,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<LinkAnswer, LinkConnectionError> {
         let begin = Instant::now();
         self.conn.writer.push(&encode_ask(ask));
@@ -172,7 +172,7 @@ impl LinkConnection {
             let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
             decode_answer(payload).map_err(|error| LinkConnectionError::Broken(error.to_string()))
         };
-        let answer = timeout(patience, answer).await.map_err(|_| LinkConnectionError::Late)??;
+        let answer = timeout(time_limit, answer).await.map_err(|_| LinkConnectionError::Late)??;
         self.round_trip = begin.elapsed();
         Ok(answer)
     }

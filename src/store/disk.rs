@@ -16,7 +16,7 @@ const SMALL: u64 = 4;
 /// With more free space than this many reserves, the disk is checked less often.
 const PLENTY: u64 = 4;
 /// Check intervals with plenty of free space and with little.
-const LOOK: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(20));
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(20));
 
 /// Size and free space of a disk, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -139,12 +139,14 @@ impl Drop for Gauge {
 impl SeenDisk {
     /// Measures once and returns the time until the next measurement.
     fn refresh(&self, path: &Path) -> Duration {
-        let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else { return LOOK.0 };
+        let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else {
+            return POLL_INTERVAL.0;
+        };
         let before = DiskRoom::of_number(self.room.load(Ordering::Relaxed) as u32);
         self.free.store(disk.free, Ordering::Relaxed);
         self.total.store(disk.total, Ordering::Relaxed);
         self.room.store(disk.room(before) as u64, Ordering::Relaxed);
-        if disk.free > PLENTY * disk.reserve() { LOOK.0 } else { LOOK.1 }
+        if disk.free > PLENTY * disk.reserve() { POLL_INTERVAL.0 } else { POLL_INTERVAL.1 }
     }
 }
 

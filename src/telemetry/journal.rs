@@ -43,23 +43,23 @@ impl StandardError {
 }
 
 impl MakeWriter<'_> for StandardError {
-    type Writer = Line;
+    type Writer = LineWriter;
 
-    fn make_writer(&self) -> Line {
-        Line { prefix: "" }
+    fn make_writer(&self) -> LineWriter {
+        LineWriter { prefix: "" }
     }
 
-    fn make_writer_for(&self, meta: &Metadata<'_>) -> Line {
-        Line { prefix: if self.journal { prefix(*meta.level()) } else { "" } }
+    fn make_writer_for(&self, meta: &Metadata<'_>) -> LineWriter {
+        LineWriter { prefix: if self.journal { prefix(*meta.level()) } else { "" } }
     }
 }
 
 /// Writes one log line.
-pub(super) struct Line {
+pub(super) struct LineWriter {
     prefix: &'static str,
 }
 
-impl Write for Line {
+impl Write for LineWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let prefix = std::mem::take(&mut self.prefix);
         if prefix.is_empty() {

@@ -58,7 +58,7 @@ mod tests {
     use tokio::time::timeout;
 
     /// Long enough on any machine.
-    const PATIENCE: Duration = Duration::from_secs(20);
+    const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
     #[tokio::test]
     async fn they_are_done_on_their_own_thread_while_anybody_waits() {
@@ -74,7 +74,7 @@ mod tests {
         let mut waiting = Box::pin(handshakes.run(endless));
         assert!(waiting.as_mut().now_or_never().is_none());
         drop(waiting);
-        let given_up = timeout(PATIENCE, gone).await.expect("nobody waits for it");
+        let given_up = timeout(ANSWER_TIMEOUT, gone).await.expect("nobody waits for it");
         assert!(given_up.is_err());
     }
 
@@ -89,6 +89,6 @@ mod tests {
         drop(handshakes.clone());
         assert_eq!(handshakes.run(async { Ok(7) }).await.unwrap(), 7, "one is left");
         drop(handshakes);
-        assert!(timeout(PATIENCE, gone).await.expect("the thread has ended").is_err());
+        assert!(timeout(ANSWER_TIMEOUT, gone).await.expect("the thread has ended").is_err());
     }
 }

@@ -3,24 +3,24 @@
 use std::time::{Duration, Instant};
 
 /// Interval between two checks of a condition.
-const LOOK: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// Interval between two checks that nothing has happened. A check may start a few processes.
 const WATCH: Duration = Duration::from_millis(250);
 
 /// Deadlines are meant for a quiet machine. A busy one, or a slow database, gets this many times as
 /// long: a test that passes does not wait for it.
-const PATIENCE: u32 = 3;
+const SLOWDOWN: u32 = 3;
 
 /// Calls `look` until it returns something. After the deadline, the test fails with `what`.
 #[track_caller]
 pub fn wait_until<T>(deadline: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let (start, deadline) = (Instant::now(), deadline * PATIENCE);
+    let (start, deadline) = (Instant::now(), deadline * SLOWDOWN);
     loop {
         if let Some(found) = look() {
             return found;
         }
         assert!(start.elapsed() < deadline, "not within {deadline:?}: {what}");
-        std::thread::park_timeout(LOOK);
+        std::thread::park_timeout(POLL_INTERVAL);
     }
 }
 

@@ -33,7 +33,7 @@ const ADMIN: u64 = 0;
 struct Line {
     /// It never counts as unread: a note, or a change of another message.
     is_quiet: bool,
-    /// Who joins later may see it.
+    /// Later members may see it.
     is_shared: bool,
 }
 

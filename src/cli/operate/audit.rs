@@ -2,7 +2,7 @@
 
 use super::args::AdminArgs;
 use super::http::{self, Endpoint, Error};
-use super::{Answer, endpoints, nobody, read};
+use super::{AdminReply, endpoints, nobody, read};
 use crate::cli::outcome::{Failure, Kind};
 use crate::report::audit::{Page, Record};
 use crate::wire::statement::Status;
@@ -59,8 +59,8 @@ impl AuditReader {
             match http::ask_within(at, path, None, self.timeout).await {
                 Ok(document) => match (Page::deserialize(&document), read(&document)) {
                     (Ok(page), _) => return Ok(page),
-                    (_, Answer::Failed(why)) if why.kind == Kind::Auth => return Err(why),
-                    (_, Answer::Failed(why)) => failed = Some(why),
+                    (_, AdminReply::Failed(why)) if why.kind == Kind::Auth => return Err(why),
+                    (_, AdminReply::Failed(why)) => failed = Some(why),
                     (Err(why), _) => failed = Some(Failure::new(Kind::Data, why)),
                 },
                 Err(Error::Login(why)) => return Err(why),

@@ -2,7 +2,7 @@
 //! hashes.
 
 use super::args::AdminArgs;
-use super::{Answer, fetch, print_line, read, report, warn};
+use super::{AdminReply, fetch, print_line, read, report, warn};
 use crate::chat::ids::DeviceId;
 use crate::chat::name::{RoomName, UserName};
 use crate::chat::text::printable_json;
@@ -96,9 +96,9 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
         HookCommand::List { json, admin } => match done(admin, None).await {
             Ok(list) if *json => {
                 let document = format!("{:#}", json!({ "hooks": list["hooks"], "schema": 1 }));
-                report(Answer::Done(printable_json(&document).into_owned()))
+                report(AdminReply::Done(printable_json(&document).into_owned()))
             }
-            Ok(list) => report(Answer::Done(table(&list["hooks"]))),
+            Ok(list) => report(AdminReply::Done(table(&list["hooks"]))),
             Err(answer) => report(answer),
         },
         HookCommand::Revoke { hook, admin } => {
@@ -138,7 +138,7 @@ async fn show_secret(
 }
 
 /// The document of a request that succeeded, or the answer that there is instead.
-async fn done(admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, Answer> {
+async fn done(admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, AdminReply> {
     let document = fetch(PATH, admin, wanted).await?;
     if document["result"] == "done" { Ok(document) } else { Err(read(&document)) }
 }

@@ -2,7 +2,7 @@
 
 use super::args::{AdminArgs, LinkCommand};
 use super::show::no_answer;
-use super::{Answer, post_order, print_line, report};
+use super::{AdminReply, post_order, print_line, report};
 use crate::chat::text::{printable, printable_json};
 use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
@@ -17,7 +17,7 @@ use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Admin API path for links.
 const PATH: &str = "/v1/links";
 
@@ -48,7 +48,7 @@ async fn trust(
     given: Option<Fingerprint>,
 ) -> Outcome {
     match post_order(PATH, admin, &wanted(given)).await? {
-        Answer::Confirm { text, key } => {
+        AdminReply::Confirm { text, key } => {
             confirm(&text, key).await?;
             report(post_order(PATH, admin, &wanted(Some(key))).await?)
         }
@@ -85,7 +85,7 @@ async fn confirm(text: &str, key: Fingerprint) -> Result<(), Failure> {
 
 /// Lists the other clusters, merged from the answers of all servers of this cluster.
 async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, PATIENCE, None, target.security()?).await;
+    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
     if rows.iter().all(|row| row.fresh().is_none()) {
         return no_answer(&rows);
     }

@@ -41,9 +41,9 @@ use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 /// How often `drain --wait` checks the server.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Timeout for the answer of one server.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) async fn member(command: &MemberCommand) -> Outcome {
     match command {
@@ -98,7 +98,7 @@ pub(super) async fn drain(args: &DrainArgs, on: bool) -> Outcome {
     let security = target.security()?;
     let until = Instant::now() + args.timeout;
     loop {
-        let rows = ask_all(targets(&target)?, PATIENCE, None, security).await;
+        let rows = ask_all(targets(&target)?, ANSWER_TIMEOUT, None, security).await;
         let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.seat == args.seat);
         let left = match own {
             Some(s) if s.draining && s.sessions == 0 && s.role != Role::Leader => {
@@ -115,7 +115,7 @@ pub(super) async fn drain(args: &DrainArgs, on: bool) -> Outcome {
             let text = format!("server {} is not drained yet: {left}", args.seat);
             return Err(Failure::text(Kind::Again, text));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -127,17 +127,17 @@ pub(super) async fn order(how: &OrderArgs, mut wanted: Value) -> Outcome {
     report(send_order(&how.admin, &wanted).await?)
 }
 
-fn report(answer: Answer) -> Outcome {
+fn report(answer: AdminReply) -> Outcome {
     match answer {
-        Answer::Done(text) => {
+        AdminReply::Done(text) => {
             print_line(&text)?;
             Ok(End::Done)
         }
-        Answer::Failed(failure) => Err(failure),
-        Answer::Confirm { text, key } => {
+        AdminReply::Failed(failure) => Err(failure),
+        AdminReply::Confirm { text, key } => {
             Err(Failure::text(Kind::Auth, format!("{text} has the key {key}")))
         }
-        Answer::Nobody(why) => {
+        AdminReply::Nobody(why) => {
             warn(&why);
             Ok(End::NoAnswer)
         }
@@ -145,7 +145,7 @@ fn report(answer: Answer) -> Outcome {
 }
 
 /// The result of an admin command.
-pub(super) enum Answer {
+pub(super) enum AdminReply {
     /// Done, with a description.
     Done(String),
     /// Failed, or the outcome is unknown.
@@ -161,25 +161,25 @@ pub(super) enum Answer {
 }
 
 /// Sends an admin command to the first server that can be reached.
-pub(super) async fn send_order(admin: &AdminArgs, wanted: &Value) -> Result<Answer, Failure> {
+pub(super) async fn send_order(admin: &AdminArgs, wanted: &Value) -> Result<AdminReply, Failure> {
     post_order("/v1/orders", admin, wanted).await
 }
 
-async fn post_order(path: &str, admin: &AdminArgs, wanted: &Value) -> Result<Answer, Failure> {
+async fn post_order(path: &str, admin: &AdminArgs, wanted: &Value) -> Result<AdminReply, Failure> {
     ask(path, admin, Some(wanted)).await
 }
 
 /// Posts `wanted` to the first server that can be reached, or sends a GET if it is `None`.
-async fn ask(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<Answer, Failure> {
+async fn ask(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<AdminReply, Failure> {
     match fetch(path, admin, wanted).await {
         Ok(document) => Ok(read(&document)),
-        Err(Answer::Failed(failure)) => Err(failure),
+        Err(AdminReply::Failed(failure)) => Err(failure),
         Err(answer) => Ok(answer),
     }
 }
 
 /// Like [`ask`], but returns the whole document that a server answers with.
-async fn fetch(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, Answer> {
+async fn fetch(path: &str, admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, AdminReply> {
     fetch_within(path, admin, wanted, http::ANSWER).await
 }
 
@@ -188,17 +188,17 @@ async fn fetch_within(
     admin: &AdminArgs,
     wanted: Option<&Value>,
     limit: Duration,
-) -> Result<Value, Answer> {
+) -> Result<Value, AdminReply> {
     let mut why = Vec::new();
-    for endpoint in endpoints(admin).await.map_err(Answer::Failed)? {
+    for endpoint in endpoints(admin).await.map_err(AdminReply::Failed)? {
         match http::ask_within(&endpoint, path, wanted, limit).await {
             Ok(document) => return Ok(document),
             // Nothing was sent, so it is safe to try the next server.
             Err(http::Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),
-            Err(error) => return Err(Answer::Failed(error.failure(&endpoint))),
+            Err(error) => return Err(AdminReply::Failed(error.failure(&endpoint))),
         }
     }
-    Err(Answer::Nobody(nobody(admin, &why)))
+    Err(AdminReply::Nobody(nobody(admin, &why)))
 }
 
 /// Says that no server could be reached, and why not.
@@ -219,9 +219,9 @@ pub(super) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
         return Ok(());
     }
     match ask("/v1/registration", admin, None).await? {
-        Answer::Failed(failure) => Err(failure),
-        Answer::Nobody(why) => Err(Failure::text(Kind::Again, why)),
-        Answer::Done(_) | Answer::Confirm { .. } => Ok(()),
+        AdminReply::Failed(failure) => Err(failure),
+        AdminReply::Nobody(why) => Err(Failure::text(Kind::Again, why)),
+        AdminReply::Done(_) | AdminReply::Confirm { .. } => Ok(()),
     }
 }
 
@@ -235,18 +235,18 @@ pub(super) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Failure> {
     Ok(all)
 }
 
-fn read(answer: &Value) -> Answer {
+fn read(answer: &Value) -> AdminReply {
     let text = answer["text"].as_str().unwrap_or("no reason given").to_owned();
     let key = answer["fingerprint"].as_str().and_then(|key| key.parse().ok());
     let kind = match answer["result"].as_str() {
-        Some("done") => return Answer::Done(text),
-        Some("confirm") if let Some(key) = key => return Answer::Confirm { text, key },
+        Some("done") => return AdminReply::Done(text),
+        Some("confirm") if let Some(key) = key => return AdminReply::Confirm { text, key },
         Some("refused") => Kind::Refused,
         Some("not_now" | "unknown") => Kind::Again,
         Some("forbidden") => Kind::Auth,
         _ => Kind::Usage,
     };
-    Answer::Failed(Failure::text(kind, text))
+    AdminReply::Failed(Failure::text(kind, text))
 }
 
 /// Where to send commands: for an operator the client ports of the cluster, else the admin ports of

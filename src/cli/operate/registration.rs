@@ -2,7 +2,7 @@
 //! the servers get only a hash.
 
 use super::args::{InviteArgs, RegistrationArgs};
-use super::{Answer, ask, post_order, print_line, report};
+use super::{AdminReply, ask, post_order, print_line, report};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::config::units::show_duration;
 use crate::limits;
@@ -33,7 +33,7 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
     let hash = blake3::Hash::from_bytes(invitation::hash(&code)).to_hex().to_string();
     let wanted = json!({ "code_hash": hash, "valid_s": valid_s });
     match post_order("/v1/invitations", &args.admin, &wanted).await? {
-        Answer::Done(text) => {
+        AdminReply::Done(text) => {
             print_line(&code)?;
             super::warn(&text);
             let valid = show_duration(args.valid);

@@ -2,7 +2,7 @@
 
 use super::args::AdminArgs;
 use super::room_args::{CreateArgs, RoomsCommand, SetArgs, Switch};
-use super::{Answer, fetch, post_order, print_line, read, report};
+use super::{AdminReply, fetch, post_order, print_line, read, report};
 use crate::chat::name::RoomName;
 use crate::chat::note::role_of_word;
 use crate::chat::text::printable_json;
@@ -81,7 +81,11 @@ async fn archive(admin: &AdminArgs, room: &RoomName, on: bool) -> Outcome {
 }
 
 /// Collects the entries of all pages of a list, or returns the answer that there is instead.
-pub(super) async fn pages(admin: &AdminArgs, path: &str, key: &str) -> Result<Vec<Value>, Answer> {
+pub(super) async fn pages(
+    admin: &AdminArgs,
+    path: &str,
+    key: &str,
+) -> Result<Vec<Value>, AdminReply> {
     let (mut all, mut next) = (Vec::new(), path.to_owned());
     loop {
         let page = fetch(&next, admin, None).await?;

@@ -16,11 +16,11 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Prints the members of the cluster, as known to the most advanced server.
 pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, PATIENCE, None, target.security()?).await;
+    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
     let Some(newest) = furthest(&rows) else { return no_answer(&rows) };
     let answers = |id: u64| rows.iter().filter_map(NodeReport::fresh).find(|s| s.raft_id == id);
     if as_json {
@@ -68,7 +68,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
 }
 
 pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, PATIENCE, None, target.security()?).await;
+    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
     let judgement = judge(&rows);
     let leader = judgement.leader.and_then(|place| rows.get(place));
     if as_json {

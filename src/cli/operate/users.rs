@@ -5,7 +5,7 @@ use super::room_args::Switch;
 use super::rooms::pages;
 use super::user_args::{CallArgs, InviteCommand, NamedArgs, UserCommand};
 use super::user_tables::{account, device_table, invitation_table, user_table};
-use super::{Answer, fetch, print_line, read, report, warn};
+use super::{AdminReply, fetch, print_line, read, report, warn};
 use crate::chat::text::printable_json;
 use crate::cli::connect::{ask_line, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -23,7 +23,7 @@ pub(crate) async fn user(command: &UserCommand) -> Outcome {
     Box::pin(run(command)).await.map_or_else(report, |()| Ok(End::Done))
 }
 
-async fn run(command: &UserCommand) -> Result<(), Answer> {
+async fn run(command: &UserCommand) -> Result<(), AdminReply> {
     let (who, wanted) = match command {
         UserCommand::List(call) => return list(call, USERS, "users", user_table).await,
         UserCommand::Show(who) => return show(who).await,
@@ -71,23 +71,23 @@ async fn list(
     path: &str,
     key: &str,
     table: fn(&[Value]) -> String,
-) -> Result<(), Answer> {
+) -> Result<(), AdminReply> {
     let entries = pages(&call.admin, path, key).await?;
     print(call, json!({ key: entries }), &table(&entries))
 }
 
-async fn show(who: &NamedArgs) -> Result<(), Answer> {
+async fn show(who: &NamedArgs) -> Result<(), AdminReply> {
     let user = description(who).await?;
     let mut rooms = pages(&who.call.admin, &path(who, "conversations"), "conversations").await?;
     rooms.retain(|room| room["role"].as_str().is_some_and(|role| role != "none"));
     print(&who.call, json!({ "rooms": rooms, "user": user }), &account(&user, &rooms))
 }
 
-async fn export(who: &NamedArgs) -> Result<(), Answer> {
+async fn export(who: &NamedArgs) -> Result<(), AdminReply> {
     let print_all = |kind: &str, entries: &mut [Value]| {
         entries.iter_mut().try_for_each(|entry| {
             (entry["schema"], entry["type"]) = (1.into(), kind.into());
-            print_line(&printable_json(&entry.to_string())).map_err(Answer::Failed)
+            print_line(&printable_json(&entry.to_string())).map_err(AdminReply::Failed)
         })
     };
     print_all("user", &mut [description(who).await?])?;
@@ -100,10 +100,10 @@ async fn export(who: &NamedArgs) -> Result<(), Answer> {
     .await
 }
 
-async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), Answer> {
+async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminReply> {
     description(who).await?;
     if !yes {
-        confirm(who.name.as_str(), messages).await.map_err(Answer::Failed)?;
+        confirm(who.name.as_str(), messages).await.map_err(AdminReply::Failed)?;
     }
     let (mut deleted, mut kept_in) = (0, BTreeSet::new());
     if messages {
@@ -144,8 +144,9 @@ async fn reset_password(
     who: &NamedArgs,
     file: Option<&Path>,
     keep_devices: bool,
-) -> Result<(), Answer> {
-    let password = file.map_or_else(|| Ok(new_code()), password_from).map_err(Answer::Failed)?;
+) -> Result<(), AdminReply> {
+    let password =
+        file.map_or_else(|| Ok(new_code()), password_from).map_err(AdminReply::Failed)?;
     let wanted =
         json!({ "keep_devices": keep_devices, "order": "reset_password", "password": password });
     let mut answer = order(who, wanted).await?;
@@ -165,7 +166,7 @@ fn path(who: &NamedArgs, parameter: &str) -> String {
     format!("{USERS}?{parameter}={}", who.name)
 }
 
-async fn description(who: &NamedArgs) -> Result<Value, Answer> {
+async fn description(who: &NamedArgs) -> Result<Value, AdminReply> {
     Ok(request(&who.call, &path(who, "name"), None).await?["user"].take())
 }
 
@@ -173,8 +174,8 @@ async fn description(who: &NamedArgs) -> Result<Value, Answer> {
 async fn each_page(
     who: &NamedArgs,
     word: &str,
-    mut take: impl FnMut(&mut Value) -> Result<(), Answer>,
-) -> Result<(), Answer> {
+    mut take: impl FnMut(&mut Value) -> Result<(), AdminReply>,
+) -> Result<(), AdminReply> {
     let mut after = Value::Null;
     loop {
         let mut page = order(who, json!({ "after": after, "order": word })).await?;
@@ -186,28 +187,28 @@ async fn each_page(
     }
 }
 
-async fn order(who: &NamedArgs, mut wanted: Value) -> Result<Value, Answer> {
+async fn order(who: &NamedArgs, mut wanted: Value) -> Result<Value, AdminReply> {
     wanted["user"] = who.name.as_str().into();
     request(&who.call, USERS, Some(&wanted)).await
 }
 
 /// The document of a successful answer.
-async fn request(call: &CallArgs, path: &str, wanted: Option<&Value>) -> Result<Value, Answer> {
+async fn request(call: &CallArgs, path: &str, wanted: Option<&Value>) -> Result<Value, AdminReply> {
     let answer = fetch(path, &call.admin, wanted).await?;
     if answer["result"] == "done" { Ok(answer) } else { Err(read(&answer)) }
 }
 
-fn print_answer(call: &CallArgs, answer: Value) -> Result<(), Answer> {
+fn print_answer(call: &CallArgs, answer: Value) -> Result<(), AdminReply> {
     let text = answer["text"].as_str().unwrap_or_default().to_owned();
     print(call, answer, &text)
 }
 
 /// Prints the document with `--json`, else the text.
-fn print(call: &CallArgs, mut document: Value, text: &str) -> Result<(), Answer> {
+fn print(call: &CallArgs, mut document: Value, text: &str) -> Result<(), AdminReply> {
     document["schema"] = 1.into();
     let printed = match call.json {
         true => print_line(&printable_json(&format!("{document:#}"))),
         false => print_line(text),
     };
-    printed.map_err(Answer::Failed)
+    printed.map_err(AdminReply::Failed)
 }

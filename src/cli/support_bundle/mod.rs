@@ -156,13 +156,13 @@ fn settings(bundle: &mut Bundle, machine: &Machine) -> Result<(), Failure> {
 }
 
 /// Metrics of the servers on this machine.
-async fn metrics(bundle: &mut Bundle, machine: &Machine, patience: Duration) {
+async fn metrics(bundle: &mut Bundle, machine: &Machine, time_limit: Duration) {
     let addresses = match machine.admin_addresses() {
         Ok(addresses) => addresses,
         Err(why) => return bundle.lacks("metrics", why),
     };
     for address in addresses {
-        match timeout(patience, http::page(&Endpoint::Local(address.clone()), "/metrics")).await {
+        match timeout(time_limit, http::page(&Endpoint::Local(address.clone()), "/metrics")).await {
             Ok(Ok(page)) => bundle.add(&format!("metrics-{}.txt", address.replace(':', "-")), page),
             Ok(Err(why)) => bundle.lacks(format!("metrics of {address}"), why),
             Err(_) => bundle.lacks(format!("metrics of {address}"), "no answer in time"),

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 pub(super) const DEADLINE: Duration = Duration::from_secs(10);
 const PORT: u16 = 17_301;
 /// Poll interval for conditions.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A loopback network that no other test of this or another process uses.
 fn network() -> [u8; 2] {
@@ -363,5 +363,5 @@ impl Cluster {
 
 /// Waits before a condition is checked again. The caller has a deadline.
 pub(super) async fn look_again() {
-    drop(tokio::time::timeout(LOOK, std::future::pending::<()>()).await);
+    drop(tokio::time::timeout(POLL_INTERVAL, std::future::pending::<()>()).await);
 }

@@ -15,12 +15,12 @@ use tower::ServiceExt as _;
 const HERE: &str = "127.0.0.1";
 
 struct Asked {
-    desk: AdminState,
+    state: AdminState,
     _ends: (watch::Sender<ServerPhase>, watch::Sender<Liveness>),
 }
 
 /// A server that waits for its database, or that has not opened its store yet.
-fn desk(waiting: bool, beat: Instant) -> Asked {
+fn state(waiting: bool, beat: Instant) -> Asked {
     let status = crate::wire::statement::Status {
         seat: 2,
         role: "down".into(),
@@ -38,7 +38,7 @@ fn desk(waiting: bool, beat: Instant) -> Asked {
     let ((say, now), (beat, beats)) = (watch::channel(now), watch::channel(liveness));
     // Nothing listens there.
     Asked {
-        desk: AdminState::new(now, beats, "127.0.0.1:1".into(), Security::PLAIN),
+        state: AdminState::new(now, beats, "127.0.0.1:1".into(), Security::PLAIN),
         _ends: (say, beat),
     }
 }
@@ -49,7 +49,8 @@ async fn ask(asked: &Asked, peer: &str, request: Request<Body>) -> (StatusCode, 
     let own = listener.local_addr().unwrap();
     let socket = TcpStream::connect(own).unwrap();
     let peer = SocketAddr::new(peer.parse().unwrap(), socket.local_addr().unwrap().port());
-    let answer = routes(asked.desk.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
+    let answer =
+        routes(asked.state.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
     let code = answer.status();
     let body = to_bytes(answer.into_body(), 1 << 20).await.unwrap();
     (code, String::from_utf8(body.to_vec()).unwrap())
@@ -66,7 +67,7 @@ fn order(host: &str, body: &str) -> Request<Body> {
 
 #[tokio::test]
 async fn a_server_that_waits_for_its_database_lives_and_is_not_ready() {
-    let asked = desk(true, Instant::now());
+    let asked = state(true, Instant::now());
     let (code, text) = ask(&asked, HERE, get("/livez")).await;
     assert_eq!((code, text.as_str()), (StatusCode::OK, "[+]raft_loop ok\n"));
     let (code, text) = ask(&asked, HERE, get("/readyz")).await;
@@ -82,7 +83,7 @@ async fn a_server_that_waits_for_its_database_lives_and_is_not_ready() {
 #[tokio::test]
 async fn a_server_that_shows_no_sign_of_life_is_not_alive() {
     let Some(long_ago) = Instant::now().checked_sub(Duration::from_secs(60)) else { return };
-    let asked = desk(true, long_ago);
+    let asked = state(true, long_ago);
     let (code, text) = ask(&asked, HERE, get("/livez")).await;
     assert_eq!(code, StatusCode::SERVICE_UNAVAILABLE);
     assert!(text.starts_with("[-]raft_loop no response for 6"), "{text}");
@@ -99,7 +100,7 @@ async fn a_server_that_listens_on_another_address_does_so_on_loopback_too() {
 
 #[tokio::test]
 async fn the_cluster_is_told_also_when_nobody_answers() {
-    let (code, text) = ask(&desk(false, Instant::now()), HERE, get("/v1/status")).await;
+    let (code, text) = ask(&state(false, Instant::now()), HERE, get("/v1/status")).await;
     assert_eq!(code, StatusCode::OK);
     let json: serde_json::Value = serde_json::from_str(&text).unwrap();
     assert_eq!(json["verdict"], "unreachable");
@@ -108,7 +109,7 @@ async fn the_cluster_is_told_also_when_nobody_answers() {
 
 #[tokio::test]
 async fn orders_are_taken_from_this_machine_alone_and_from_no_browser() {
-    let asked = desk(true, Instant::now());
+    let asked = state(true, Instant::now());
     let good = r#"{"order":"remove","seat":3}"#;
     let cases = [
         ("10.0.0.9", "127.0.0.1:7301", good, StatusCode::FORBIDDEN),

@@ -22,7 +22,7 @@ const LISTED: usize = 1024;
 
 /// A conversation with messages that have not been searched.
 #[derive(Clone, Copy, Debug)]
-struct Place {
+struct SearchCursor {
     /// Seq of the last one of them.
     to: u64,
     /// Number of messages to search next.
@@ -40,7 +40,7 @@ pub(in crate::server) struct Finder {
     probe: Probe,
     state: StateReader,
     /// By a time after which they have no message that was not searched.
-    places: BTreeMap<(u64, ConversationId), Place>,
+    places: BTreeMap<(u64, ConversationId), SearchCursor>,
     /// Results that wait, the newest first.
     found: Vec<Run>,
     /// Results that were sent. An edited message is found there and where its edits are.
@@ -129,7 +129,7 @@ impl Finder {
         &self,
         reader: &Reader,
         (id, at_ms): (ConversationId, u64),
-        place: Place,
+        place: SearchCursor,
         first: u64,
     ) -> Result<u64, StoreError> {
         let before_ms = self.order.before_ms;
@@ -190,7 +190,10 @@ impl Finder {
 }
 
 /// The conversations to search.
-fn places(state: &StateReader, order: &SearchOrder) -> BTreeMap<(u64, ConversationId), Place> {
+fn places(
+    state: &StateReader,
+    order: &SearchOrder,
+) -> BTreeMap<(u64, ConversationId), SearchCursor> {
     let mut places = BTreeMap::new();
     let mut after = Bound::Unbounded;
     loop {
@@ -206,7 +209,7 @@ fn places(state: &StateReader, order: &SearchOrder) -> BTreeMap<(u64, Conversati
     }
 }
 
-fn place(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), Place) {
+fn place(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCursor) {
     let (to, at_ms, is_ordered) = match listed {
         Listed::Direct(direct) => {
             let row = &direct.row;
@@ -218,7 +221,7 @@ fn place(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), Place) {
     // 0: unknown.
     let at_ms = if at_ms == 0 { u64::MAX } else { at_ms };
     let step = limits::SEARCH_FIRST_STEP;
-    ((at_ms, listed.id()), Place { to, step, is_ordered, is_begun: false })
+    ((at_ms, listed.id()), SearchCursor { to, step, is_ordered, is_begun: false })
 }
 
 /// Seq of the first message that a user may read, and that retention has not removed.

@@ -91,7 +91,7 @@ pub(super) struct PendingSends {
     expected: Option<u64>,
     gap: Option<Gap>,
     moved: Instant,
-    patience: Duration,
+    time_limit: Duration,
 }
 
 impl PendingSends {
@@ -114,7 +114,7 @@ impl PendingSends {
             expected: None,
             gap: None,
             moved: now,
-            patience: RESUBMIT,
+            time_limit: RESUBMIT,
         }
     }
 
@@ -139,7 +139,7 @@ impl PendingSends {
         self.confirmed = self.confirmed.max(confirmed);
         if self.pending.is_empty() {
             self.moved = now;
-            self.patience = RESUBMIT;
+            self.time_limit = RESUBMIT;
         }
         for run in runs {
             self.take_run(run);
@@ -213,10 +213,10 @@ impl PendingSends {
 
     /// Takes the commands to submit now, in order.
     pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
-        if !self.pending.is_empty() && now >= self.moved + self.patience {
+        if !self.pending.is_empty() && now >= self.moved + self.time_limit {
             self.again();
             self.moved = now;
-            self.patience = (self.patience * 2).min(RESUBMIT_MAX);
+            self.time_limit = (self.time_limit * 2).min(RESUBMIT_MAX);
         }
         let confirmed = self.confirmed;
         let waiting = self.pending.values_mut().filter(|p| !p.submitted);
@@ -312,7 +312,7 @@ impl PendingSends {
         }
         if !parts.is_empty() {
             self.moved = now;
-            self.patience = RESUBMIT;
+            self.time_limit = RESUBMIT;
             self.gap = None;
         }
         parts
@@ -393,7 +393,7 @@ impl PendingSends {
     /// When [`PendingSends::submissions`] must be called next, if nothing happens before.
     #[must_use]
     pub(super) fn next(&self) -> Option<Instant> {
-        (!self.pending.is_empty()).then(|| self.moved + self.patience)
+        (!self.pending.is_empty()).then(|| self.moved + self.time_limit)
     }
 
     /// Whether nothing waits for an outcome or an acknowledgement.

@@ -261,8 +261,8 @@ impl SessionTask {
     }
 
     fn next_tick(&self, room: bool) -> Instant {
-        let patience = if room { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
-        self.session.next_tick().map_or(patience, |tick| tick.min(patience))
+        let time_limit = if room { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
+        self.session.next_tick().map_or(time_limit, |tick| tick.min(time_limit))
     }
 
     fn on_tick(&mut self, room: bool) -> Result<(), ConnError> {

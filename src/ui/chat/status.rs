@@ -50,13 +50,13 @@ pub(super) fn watch(model: &mut Model) {
         Some((turning, since)) if turning == seen => since,
         _ => now,
     };
-    let patience = match (model.outage, seen) {
+    let time_limit = match (model.outage, seen) {
         (_, None) => 0,
         (None | Some(Outage::Looking), Some(Outage::NoMajority { .. })) => 0,
         (None | Some(Outage::Looking), Some(_)) => BLINK_MS,
         (Some(_), Some(_)) => STEADY_MS,
     };
-    if now.saturating_sub(since) >= patience {
+    if now.saturating_sub(since) >= time_limit {
         (model.outage, model.turning) = (seen, None);
     } else {
         model.turning = Some((seen, since));

@@ -28,7 +28,7 @@ use tokio_util::task::TaskTracker;
 /// requests.
 const TICK: Duration = Duration::from_millis(100);
 /// Timeout of a request. Until then, the node is not asked again.
-const PATIENCE: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum number of recorded lines that wait for the disk. Further lines are dropped.
 const WAITING_LINES: usize = 64;
 
@@ -213,7 +213,7 @@ impl Background {
         if self.player.is_none() {
             let security = self.security;
             self.spawn(async move {
-                let row = status::ask(address, PATIENCE, Some(after), security).await;
+                let row = status::ask(address, ANSWER_TIMEOUT, Some(after), security).await;
                 Msg::Answer(Box::new(row))
             });
         }

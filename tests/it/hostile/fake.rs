@@ -26,7 +26,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Timeout for a client that sends nothing.
-const PATIENCE: Duration = Duration::from_secs(30);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum length of a text in a status message, so that all of them fit.
 const LONGEST: usize = 300;
 /// This server has no keys, so its clients need this option.
@@ -118,7 +118,7 @@ impl Drop for Fake {
 
 fn serve(mut stream: TcpStream, manner: Manner, own: SocketAddr) -> std::io::Result<()> {
     stream.set_nodelay(true)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(ANSWER_TIMEOUT))?;
     let mut decoder = Decoder::new(limits::FRAME_SERVER);
     let mut buffer = [0; 16 * 1024];
     loop {

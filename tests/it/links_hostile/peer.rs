@@ -21,7 +21,7 @@ use tokio::runtime::Runtime;
 use tokio::time::interval;
 
 /// How often the cluster checks for new exports.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How the cluster answers a pull.
 #[derive(Clone, Debug)]
@@ -247,7 +247,7 @@ async fn answer(
         }
         Act::Drip => {
             writer.write_all(&900_000u32.to_be_bytes()).await.ok()?;
-            let mut pace = interval(LOOK);
+            let mut pace = interval(POLL_INTERVAL);
             loop {
                 writer.write_all(&[0x12]).await.ok()?;
                 writer.flush().await.ok()?;
@@ -258,7 +258,7 @@ async fn answer(
 }
 
 async fn honest(pull: &Pull, told: &Mutex<Told>) -> LinkAnswer {
-    let mut pace = interval(LOOK);
+    let mut pace = interval(POLL_INTERVAL);
     for _ in 0..50 {
         {
             let told = lock(told);

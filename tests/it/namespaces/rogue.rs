@@ -12,7 +12,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, SystemTime};
 
 /// How often the threads check whether to stop.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What the rogue has received.
 #[derive(Default)]
@@ -94,7 +94,7 @@ fn on_its_host(work: impl FnOnce() + Send + 'static) -> JoinHandle<()> {
 
 fn answer_all(heard: &Heard, answer: &Answer, keys: Option<&NodeKeys>) {
     let socket = UdpSocket::bind("0.0.0.0:7100").unwrap();
-    socket.set_read_timeout(Some(LOOK)).unwrap();
+    socket.set_read_timeout(Some(POLL_INTERVAL)).unwrap();
     let mut datagram = [0; 2048];
     while !heard.ended.load(Ordering::SeqCst) {
         let Ok((length, from)) = socket.recv_from(&mut datagram) else { continue };
@@ -112,7 +112,7 @@ fn listen(heard: &Heard, keys: &str) {
     listener.set_nonblocking(true).unwrap();
     while !heard.ended.load(Ordering::SeqCst) {
         let Ok((stream, _)) = listener.accept() else {
-            std::thread::park_timeout(LOOK);
+            std::thread::park_timeout(POLL_INTERVAL);
             continue;
         };
         heard.connections.fetch_add(1, Ordering::SeqCst);

@@ -1,7 +1,7 @@
 //! Lets a benchmark control the servers that it started.
 
 use crate::bench::trials::ClusterControl;
-use crate::cli::operate::{self, Answer, args::AdminArgs};
+use crate::cli::operate::{self, AdminReply, args::AdminArgs};
 use crate::demo::servers::Servers;
 use anyhow::bail;
 use async_trait::async_trait;
@@ -21,9 +21,9 @@ impl ClusterControl for Servers {
     async fn transfer(&mut self, to: u32) -> anyhow::Result<()> {
         let admin = AdminArgs { nodes: Some(self.conf()), ..AdminArgs::default() };
         match operate::send_order(&admin, &json!({ "order": "transfer", "seat": to })).await {
-            Ok(Answer::Done(_)) => Ok(()),
-            Ok(Answer::Failed(failure)) | Err(failure) => Err(failure.error),
-            Ok(Answer::Nobody(why) | Answer::Confirm { text: why, .. }) => bail!(why),
+            Ok(AdminReply::Done(_)) => Ok(()),
+            Ok(AdminReply::Failed(failure)) | Err(failure) => Err(failure.error),
+            Ok(AdminReply::Nobody(why) | AdminReply::Confirm { text: why, .. }) => bail!(why),
         }
     }
 

@@ -147,8 +147,8 @@ async fn queues_are_bounded_and_a_full_one_says_so() {
     until_peers(&one, 1, DEADLINE).await;
     let send = || one.send(2, MessageKind::Append, numbered(0, PART));
     let stuck = || async {
-        let patience = Duration::from_millis(300);
-        one.call(2, MessageKind::Append, numbered(0, PART), patience).await
+        let time_limit = Duration::from_millis(300);
+        one.call(2, MessageKind::Append, numbered(0, PART), time_limit).await
     };
     let mut sent = 0;
     // `send` may find the queue full only because the socket is slower than this loop. If a call

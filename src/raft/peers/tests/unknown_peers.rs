@@ -73,7 +73,7 @@ async fn a_wrong_seat_is_not_talked_to() {
 type Raw = (Reader, Writer);
 
 /// Sends `hello` to a mesh like a dialler, and returns the answer.
-async fn knock(at: SocketAddr, hello: &PeerHello) -> (Raw, PeerHello) {
+async fn send_hello(at: SocketAddr, hello: &PeerHello) -> (Raw, PeerHello) {
     let (mut read, mut write) = frames(TcpStream::connect(at).await.unwrap(), FRAME_PEER).unwrap();
     write.push(&hello.encode());
     write.flush_all().await.unwrap();
@@ -105,7 +105,7 @@ async fn who_does_not_belong_here_hears_why() {
             "it speaks versions 2 to 3 of the protocol, this server 1 to 1",
         ),
     ] {
-        let ((mut read, _write), answer) = knock(address(&nodes, 2), &bad).await;
+        let ((mut read, _write), answer) = send_hello(address(&nodes, 2), &bad).await;
         assert_eq!(answer.refusal, Some(reason.into()));
         let end = within(DEADLINE, "it is closed", read.next()).await;
         assert!(matches!(end, Ok(None)), "{end:?}");
@@ -137,14 +137,14 @@ async fn a_newer_connection_replaces_an_older_one() {
     let nodes = node_configs(2);
     let two = start(2, &nodes, Gate::new(|_| false));
     let good = hello(1, 2);
-    let ((mut old, mut write), _) = knock(address(&nodes, 2), &good).await;
+    let ((mut old, mut write), _) = send_hello(address(&nodes, 2), &good).await;
     assert!(two.peers().borrow().is_empty(), "not before the dialler has confirmed");
     write.push(&good.encode());
     write.flush_all().await.unwrap();
     until_peers(&two, 1, DEADLINE).await;
     let number = two.shared.connection(1).unwrap().number;
 
-    let ((_new, mut write), _) = knock(address(&nodes, 2), &good).await;
+    let ((_new, mut write), _) = send_hello(address(&nodes, 2), &good).await;
     write.push(&good.encode());
     write.flush_all().await.unwrap();
     let closed = async { while let Ok(Some(_)) = old.next().await {} };
@@ -195,7 +195,7 @@ async fn garbage_after_the_hello_ends_that_connection_only() {
     until_usable(&two, 3, DEADLINE).await;
     let good = hello(1, 3);
     for payload in [vec![0xff; 9], vec![8, 9], vec![16, 99], vec![0; FRAME_PEER + 1]] {
-        let ((mut read, mut write), _) = knock(address(&nodes, 3), &good).await;
+        let ((mut read, mut write), _) = send_hello(address(&nodes, 3), &good).await;
         write.push(&good.encode());
         write.push(&payload);
         // The connection may be closed before everything is written.

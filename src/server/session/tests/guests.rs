@@ -1,7 +1,7 @@
 //! What relayed connections may be used for: those of guests here, and those of local users who
 //! connect through another cluster.
 
-use super::door::{hello, server};
+use super::login::{hello, server};
 use super::world::Server;
 use crate::chat::command::{AddDevice, Command};
 use crate::chat::ids::{ClusterId, DeviceId, LoginId, UserId};

@@ -1,6 +1,6 @@
 //! Clients that send any message in any order.
 
-use super::door::{hello, register, server};
+use super::login::{hello, register, server};
 use super::world::{Server, block_on};
 use crate::chat::command::Command;
 use crate::chat::scripts::seeds;

@@ -2,10 +2,10 @@
 //! connections that break, and clients that check everything they are told.
 
 mod client;
-mod door;
 mod guests;
 mod hostile;
 mod irc;
+mod login;
 mod presence;
 mod reads;
 mod rooms_cost;

@@ -1,6 +1,6 @@
 //! What a client is told about others, and what it may share.
 
-use super::door::{hello, let_in, register, server, welcomed_after};
+use super::login::{hello, let_in, register, server, welcomed_after};
 use super::reads::talk;
 use super::world::Server;
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, SessionRef};

@@ -1,6 +1,6 @@
 //! Access rights: every request of a client, in every state of login and membership.
 
-use super::door::{hello, let_in, register, server, welcomed, welcomed_after};
+use super::login::{hello, let_in, register, server, welcomed, welcomed_after};
 use super::world::{Server, block_on};
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target};
 use crate::chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};

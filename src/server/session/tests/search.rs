@@ -1,6 +1,6 @@
 //! Searches: that they find everything and, above all, nothing that the user may not read.
 
-use super::door::server;
+use super::login::server;
 use super::reads::{Who, session, with_a_room};
 use super::world::{Server, block_on};
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target};

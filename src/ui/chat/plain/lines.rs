@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 /// How often the thread looks whether it should end.
-const LOOK: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
+const POLL_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 /// How long to wait for it to end.
 const CLOSE: Duration = Duration::from_millis(500);
 /// Nobody types a line in this time.
@@ -76,7 +76,7 @@ impl Drop for Lines {
 fn read(sender: &mpsc::Sender<Typed>, stop: &CancellationToken) {
     while !stop.is_cancelled() {
         // Once the chat has ended, the next line may be the answer to a question.
-        if !is_ready(&LOOK) || stop.is_cancelled() {
+        if !is_ready(&POLL_INTERVAL) || stop.is_cancelled() {
             continue;
         }
         let Some(mut text) = line() else { return };

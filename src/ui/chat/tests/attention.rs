@@ -7,7 +7,7 @@ use crate::ui::chat::display::Change;
 use crate::ui::chat::notify::{News, When};
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
-const LOOK: u64 = 1_500;
+const READ_AFTER_MS: u64 = 1_500;
 
 /// The changes of the terminal since the last call.
 fn changes(b: &mut Bench) -> Vec<Change> {
@@ -32,7 +32,7 @@ fn with_two() -> Bench {
     let mut b = Bench::new(80, 24, 0);
     b.talk(2, &[ALICE, 3], 0, 0);
     b.keys("alt+1");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     b.effects.clear();
     b
 }
@@ -172,15 +172,15 @@ fn read_messages_can_be_unread_again() {
     let mut b = with_two();
     b.say(1, BOB, 1, &["one", "two", "three"]);
     b.say(1, ALICE, 4, &["yes"]);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     b.keys("/markunread_2 enter");
     assert_eq!(b.flash(), "bob: 2 unread again, on this machine only");
     assert!(b.screen().contains("2 unread: press Tab to read them"), "{}", b.screen());
     let memory = b.model.memory();
-    b.after(2 * LOOK);
+    b.after(2 * READ_AFTER_MS);
     b.keys("tab");
     assert!(b.screen().contains("── 2 new ──"), "{}", b.screen());
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     b.after(250);
     assert_eq!(b.model.unread(), 0, "seen once more");
 

@@ -11,13 +11,13 @@ use crate::ui::theme::Role;
 use ratatui::style::Modifier;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
-const LOOK: u64 = 1_500;
+const READ_AFTER_MS: u64 = 1_500;
 
 /// Alice looks at her conversation with bob, which is empty.
 fn reader(columns: u16, rows: u16) -> Bench {
     let mut b = Bench::new(columns, rows, 0);
     b.keys("alt+1");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     b
 }
 
@@ -317,7 +317,7 @@ fn the_editor_takes_the_text_and_brings_it_back() {
     b.keys("draft ctrl+x");
     assert!(b.effects.contains(&Effect::Compose("draft".into())));
     b.say(1, BOB, 1, &["meanwhile"]);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(b.model.unread(), 1, "nobody sees the screen");
     b.msg(Msg::Composed(Ok("a longer\n\x1bdraft\n".into())));
     assert_eq!((b.sent(), b.text()), (vec![], "a longer\ndraft"));

@@ -12,7 +12,7 @@ use crate::ui::chat::room_requests::{RoleChange, RoomOrder};
 use crate::ui::theme::Role;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
-const LOOK: u64 = 1_500;
+const READ_AFTER_MS: u64 = 1_500;
 const OPS: u64 = 2;
 
 fn texts(texts: &[&str]) -> Vec<Body> {
@@ -202,7 +202,7 @@ fn each_room_counts_what_the_user_wants() {
 #[test]
 fn many_who_join_are_one_line_that_nobody_has_to_read() {
     let mut b = in_ops(&[BOB, ALICE], 1);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     for n in 0..13 {
         let run = Run {
             sender_name: format!("user{n:02}"),
@@ -211,7 +211,7 @@ fn many_who_join_are_one_line_that_nobody_has_to_read() {
         };
         b.tell(ClientEvent::Messages(run));
     }
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     let screen = b.screen();
     assert_eq!(screen.matches("joined").count(), 1, "{screen}");
     assert!(screen.contains("  *  user00 and 12 others joined"), "{screen}");

@@ -138,7 +138,7 @@ fn unread_counts_others_above_the_own_mark() {
 }
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
-const LOOK: u64 = 1_500;
+const READ_AFTER_MS: u64 = 1_500;
 
 #[test]
 fn read_is_told_only_when_somebody_sees_the_end() {
@@ -146,36 +146,36 @@ fn read_is_told_only_when_somebody_sees_the_end() {
     b.say(1, BOB, 1, &["one"]);
     assert_eq!(marks(&b), [0u64; 0], "not open");
     b.keys("ctrl+n");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b), [1]);
     b.msg(Msg::Focus(false));
     b.say(1, BOB, 2, &["two"]);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b), [1], "not focused");
     assert!(b.screen().contains("── 1 new ──"), "{}", b.screen());
     b.msg(Msg::Focus(true));
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b), [1, 2]);
     b.keys("f1");
     b.say(1, BOB, 3, &["three"]);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b), [1, 2], "behind the help");
     b.keys("esc");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b), [1, 2, 3]);
     let texts = vec!["word"; 40];
     b.say(1, BOB, 4, &texts);
     assert_eq!(marks(&b), [1, 2, 3, 43], "at once, where somebody looks on");
     b.keys("pgup");
     b.say(1, BOB, 44, &["below"]);
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b).len(), 4, "scrolled up");
     b.msg(Msg::Resize(39, 24));
     b.keys("ctrl+end");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b).len(), 4, "too small to see anything");
     b.msg(Msg::Resize(80, 24));
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!(marks(&b).last(), Some(&44));
 }
 
@@ -189,21 +189,21 @@ fn passing_by_is_not_reading() {
     }
     for key in ["tab", "tab", "tab", "ctrl+n", "ctrl+n", "alt+1", "alt+2", "ctrl+p"] {
         b.keys(key);
-        b.after(LOOK - 1);
+        b.after(READ_AFTER_MS - 1);
         assert_eq!((marks(&b).len(), b.model.unread()), (0, 3), "{key}");
     }
     // A window that has focus only briefly does not count as read.
     b.msg(Msg::Focus(false));
     b.msg(Msg::Focus(true));
-    b.after(LOOK - 1);
+    b.after(READ_AFTER_MS - 1);
     assert_eq!(marks(&b).len(), 0);
     b.keys("h");
     assert_eq!((marks(&b).len(), b.model.unread()), (1, 2), "somebody answers");
     b.keys("tab");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!((marks(&b).len(), b.model.unread()), (1, 2), "the text was completed");
     b.keys("ctrl+u tab");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     assert_eq!((marks(&b).len(), b.model.unread()), (2, 1), "somebody stays");
 }
 
@@ -443,7 +443,7 @@ fn states_need_every_other_member() {
 fn memory_stays_bounded_and_what_went_comes_back() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
-    b.after(LOOK);
+    b.after(READ_AFTER_MS);
     let texts = vec!["word"; 500];
     for page in 0..50 {
         b.say(1, BOB, 1 + page * 500, &texts);

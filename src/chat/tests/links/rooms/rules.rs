@@ -64,7 +64,7 @@ fn a_guest_alone_sees_the_private_room_to_which_they_are_invited() {
     assert!(east.room().is_visible_to(guest) && !east.room().is_visible_to(other));
     assert_eq!(east.set_role(2, other, Member), Err(Refusal::NoSuchConversation));
     assert_eq!(east.set_role(1, guest, Member), Ok(()));
-    // Who else comes is decided where the room is.
+    // The cluster that owns the room decides on its members.
     assert_eq!(east.set_role(1, other, Invited), Err(Refusal::LocalOnly));
     east.say(1, &["hello".to_owned()]);
     west.pull_all(&east);
