@@ -112,8 +112,12 @@ fn forged_exports_are_turned_down_and_the_rest_is_taken() {
         Messages { to: UserId { cluster: third, number: 1 }, device, ..says(1, "to a third") },
         Messages { to: UserId { number: 999, ..bob }, device, ..says(1, "to nobody") },
         Messages { name: "Mallory!".to_owned(), device, ..says(1, "a bad name") },
-        Messages { name: "eve".to_owned(), ..says(50, "another name than before") },
-        Messages { sender: rogue.user(2), ..says(50, "one name for two, by another's device") },
+        Messages { name: "Eve!".to_owned(), ..says(50, "renamed to a bad name") },
+        Messages {
+            sender: rogue.user(2),
+            name: "eve".to_owned(),
+            ..says(50, "by another's device")
+        },
         Messages { origin: third, ..says(50, "of another origin") },
         Messages { bodies: vec![], ..says(50, "") },
         Messages { bodies: vec![Body::text("x".repeat(16 * 1024 + 1))], ..says(50, "") },
