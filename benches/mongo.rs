@@ -58,6 +58,7 @@ struct Args {
 /// The database of one server.
 struct ServerDatabase {
     database: Database,
+    durable: Document,
 }
 
 impl ServerDatabase {
@@ -72,7 +73,7 @@ impl ServerDatabase {
         for chunk in documents.chunks(DOCUMENTS) {
             let command = doc! {
                 "insert": collection, "documents": chunk.to_vec(), "ordered": false,
-                "writeConcern": durable(),
+                "writeConcern": &self.durable,
             };
             self.command(command).await?;
         }
@@ -89,7 +90,7 @@ impl ServerDatabase {
     async fn update(&self, collection: &str, statement: Document) -> Result<()> {
         let command = doc! {
             "update": collection, "updates": [statement], "ordered": false,
-            "writeConcern": durable(),
+            "writeConcern": &self.durable,
         };
         self.command(command).await
     }
@@ -174,8 +175,14 @@ impl ServerDatabase {
 }
 
 /// The write concern of all writes by the store.
-fn durable() -> Document {
-    doc! { "w": "majority", "j": true }
+async fn durable(client: &Client) -> Result<Document> {
+    let hello = client.database("admin").run_command(doc! { "isMaster": 1 }).await?;
+    let is_standalone = !hello.contains_key("setName") && !hello.contains_key("msg");
+    Ok(if is_standalone {
+        doc! { "w": 1, "j": true }
+    } else {
+        doc! { "w": "majority", "j": true }
+    })
 }
 
 /// How many of these entries fit into one flush.
@@ -194,8 +201,11 @@ async fn measure(uri: &str, args: &Args) -> Result<serde_json::Value> {
     let entries: Vec<_> =
         (0..args.messages.div_ceil(MESSAGES)).map(|_| mongo_documents::of(&town.talk())).collect();
     let run = std::process::id();
-    let place =
-        |number| ServerDatabase { database: client.database(&format!("driver_{run}_{number}")) };
+    let durable = durable(&client).await?;
+    let place = |number| ServerDatabase {
+        database: client.database(&format!("driver_{run}_{number}")),
+        durable: durable.clone(),
+    };
     let places: Vec<_> = (1..=args.servers).map(place).collect();
     try_join_all(places.iter().map(ServerDatabase::prepare)).await?;
     let begin = Instant::now();
