@@ -5,7 +5,7 @@ use super::fair_queue::FairQueue;
 use super::origin::Origin;
 use crate::chat::password::{forms, prepared};
 use crate::limits;
-use crate::priority::lower_priority;
+use crate::priority::lower_priority_moderately;
 use crate::server::context::lock;
 use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
@@ -173,7 +173,7 @@ impl HashQueue {
 }
 
 fn work(queue: &JobQueue, hashing: &impl Hashing) {
-    lower_priority();
+    lower_priority_moderately();
     let dummy = hashing.hash(b"the password of nobody").unwrap_or_default();
     while let Some(job) = queue.next() {
         match job {

@@ -19,7 +19,7 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-/// Timeout for any single answer of a healthy cluster. Passwords are hashed at the lowest priority,
+/// Timeout for any single answer of a healthy cluster. Passwords are hashed at a low priority,
 /// so a login takes long on a busy machine.
 const ANSWER: Duration = Duration::from_secs(30);
 
