@@ -38,7 +38,7 @@ pub(crate) struct ExportOrder {
 
 /// What was exported.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Scope {
+pub(crate) struct Exported {
     pub messages: u64,
     pub events: u64,
     /// Servers that do not answer. Events that only they know are missing.
@@ -59,7 +59,7 @@ pub(crate) async fn export(
     client: &Client,
     order: &ExportOrder,
     out: &mut impl Write,
-) -> Result<Scope, ExportError> {
+) -> Result<Exported, ExportError> {
     let Scope { id, visible_from, other } = find(client, &order.place).await?;
     // Times never fall in conversations without users of other clusters.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
@@ -68,7 +68,7 @@ pub(crate) async fn export(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(order.format, &order.place);
     out.write_all(transcript.head(order.from_ms, order.to_ms.min(now_ms())).as_bytes())?;
-    let mut exported = Scope { silent, ..Scope::default() };
+    let mut exported = Exported { silent, ..Exported::default() };
     let mut next = first(client, order).await?.max(visible_from);
     let mut is_over = false;
     while !is_over {
@@ -100,7 +100,7 @@ pub(crate) async fn export_to(
     client: &Client,
     order: &ExportOrder,
     file: &Path,
-) -> Result<Scope, ExportError> {
+) -> Result<Exported, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
     let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
     let exported = export(client, order, &mut BufWriter::new(new)).await;
