@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folding_belongs_to_the_door() {
+    fn names_are_folded_only_on_input() {
         assert_eq!(UserName::fold(" Alice ").unwrap().as_str(), "alice");
         assert_eq!(UserName::exact("Alice"), Err(NameError::Start));
         assert_eq!(UserName::exact("bob@east"), Err(NameError::Character('@')));

@@ -84,7 +84,7 @@ fn an_invitation_ends_by_the_time_of_the_log_and_there_are_not_too_many() {
 }
 
 #[test]
-fn a_refused_registration_uses_nothing_up_and_a_closed_door_stays_closed() {
+fn a_refused_registration_uses_nothing_up_and_closed_registration_stays_closed() {
     let mut state = start();
     state.apply(2_000, &[invitation(7, 9_000), invitation(8, 9_000)]);
     assert_eq!(result(&mut state, 2_000, register(1, Some(7))), Ok(1));

@@ -7,7 +7,8 @@ use crate::chat::message::{Body, Run};
 use crate::client::session::Session;
 use crate::client::{Presence, PresenceSettings};
 use crate::wire::message::{
-    ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg, Welcome,
+    ACCOUNTS, ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg,
+    Welcome,
 };
 
 const CHAT: ConversationId = ConversationId(1);
@@ -51,7 +52,7 @@ fn the_server_is_told_only_what_it_needs_to_know() {
     ] {
         let (mut session, features, said) = live(server, PresenceSettings { visible, others });
         let expected = says.then_some(ClientMsg::SetPresence { visible, others });
-        assert_eq!((features, said), (ROOMS | EDITS | hello, Vec::from_iter(expected)));
+        assert_eq!((features, said), (ROOMS | EDITS | ACCOUNTS | hello, Vec::from_iter(expected)));
         session.set_presence(PresenceSettings { visible, others });
         assert_eq!(about_presence(&mut session), [], "nothing has changed");
     }

@@ -209,7 +209,7 @@ async fn garbage_after_the_hello_ends_that_connection_only() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn strangers_who_say_nothing_do_not_keep_the_door_shut() {
+async fn silent_connections_do_not_keep_peers_out() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
     let two = start(2, &nodes, gate.clone());
