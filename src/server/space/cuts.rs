@@ -37,6 +37,17 @@ impl Limits {
         Self { version: space.version, retention: space.retention, bytes: space.bytes, histories }
     }
 
+    /// Leaves out the sizes while the counts include deleted messages: a cut would remove other
+    /// messages in their place.
+    pub(super) fn between_counts(state: &State) -> Self {
+        let mut limits = Self::of(state);
+        if state.meta().space.deletions > 0 {
+            limits.retention.max_bytes = 0;
+            limits.histories.iter_mut().for_each(|(.., own)| own.retention.max_bytes = 0);
+        }
+        limits
+    }
+
     /// The limits as they would be with this retention of a room, or of the cluster.
     pub(in crate::server) fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
         match room {

@@ -36,11 +36,13 @@ impl Leader<'_> {
     async fn round(&mut self) -> Result<(), StoreError> {
         let ctx = self.ctx;
         let settings = ctx.setup.state.read(|r| r.state.meta().space.settings);
-        if (Instant::now() >= self.recount_at && !self.recount().await?) || settings == 0 {
+        let recounts = Instant::now() >= self.recount_at;
+        if (recounts && !self.recount().await?) || settings == 0 {
             return Ok(());
         }
         loop {
-            let limits = ctx.setup.state.read(|r| Limits::of(&r.state));
+            let of = if recounts { Limits::of } else { Limits::between_counts };
+            let limits = ctx.setup.state.read(|r| of(&r.state));
             let plan = self.planner.plan(&*ctx.store, limits, ctx.node.now_ms()).await?;
             let (messages, has_more) = (plan.messages, plan.is_full());
             if messages == 0 || !self.propose(plan.into_adjustment(), settings).await {

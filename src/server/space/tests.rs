@@ -220,3 +220,20 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
         }
     });
 }
+
+#[test]
+fn no_message_is_removed_in_place_of_a_deleted_one() {
+    let mut world = World::new(ADMIN_FORMAT);
+    world.limit(Some(ROOM), 0, 5000);
+    world.send(ROOM, vec![Body::text("keep this"), Body::text("x".repeat(10_000))]);
+    let planned = |world: &World| {
+        let limits = Limits::between_counts(&world.state);
+        block_on(Planner::default().plan(&world.store, limits, world.index * 1000))
+            .unwrap()
+            .messages
+    };
+    assert!(planned(&world) > 0);
+    let long = MessageId { origin: CLUSTER, device: device(1), group: 0, number: 2 };
+    assert_eq!(world.send(ROOM, vec![Body::deletion(long)]), []);
+    assert_eq!(planned(&world), 0);
+}
