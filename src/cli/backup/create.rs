@@ -53,7 +53,9 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     if let Some(server) = server.filter(|_| !checked.head.stale) {
         wait_for(confirm(&server))?;
     }
-    if let Some(keep) = args.keep {
+    if args.keep.is_some() && checked.head.stale {
+        warn("this backup may lack messages that earlier ones have, so none is deleted");
+    } else if let Some(keep) = args.keep {
         for old in rotation::prune(&dir, &prefix, &file, keep.get())? {
             print_line(&format!("{}: deleted", old.display()))?;
         }
