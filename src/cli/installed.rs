@@ -97,6 +97,17 @@ impl Machine {
         Ok(self.setting(|s| &s.store).unwrap_or_else(|| nodes.store.clone()))
     }
 
+    /// Fails if the settings say where another server keeps its data.
+    pub(super) fn check_is_of(&self, node_id: u32) -> Result<(), Failure> {
+        match self.setting(|s| &s.node) {
+            Some(own) if own != node_id && self.setting(|s| &s.data).is_some() => {
+                let text = format!("the settings are those of server {own}");
+                Err(Failure::usage(format!("{text}: name the directory of server {node_id}")))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// The data directory of a server on this machine.
     pub(super) fn data(&self, nodes: &Nodes, node_id: u32) -> Result<PathBuf, Failure> {
         if let Some(dir) = self.setting(|s| &s.data) {

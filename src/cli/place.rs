@@ -1,5 +1,6 @@
 //! Options that say where a stopped server keeps its data.
 
+use super::backup::warn;
 use super::installed::Machine;
 use super::outcome::{Failure, Kind};
 use crate::chat::ids::ClusterId;
@@ -72,7 +73,20 @@ pub(super) fn find(
         None => machine.store(&nodes)?,
     };
     Ok(match store {
-        StoreUrl::Embedded => DataLocation::Directory(machine.data(&nodes, own.node_id)?),
+        StoreUrl::Embedded => {
+            machine.check_is_of(own.node_id)?;
+            let dir = machine.data(&nodes, own.node_id)?;
+            if machine.settings.is_none()
+                && super::installed::sources()
+                    .nodes()
+                    .is_some_and(|own| Some(own.value) != machine.file)
+            {
+                let text =
+                    "this nodes.conf is not the installed server's, so the data directory is";
+                warn(&format!("{text} {}", dir.display()));
+            }
+            DataLocation::Directory(dir)
+        }
         StoreUrl::Mongo(_) if cfg!(not(feature = "mongodb")) => {
             return Err(Failure::config(NO_MONGODB));
         }

@@ -78,7 +78,7 @@ fn print_line(line: &str) -> Outcome {
     Ok(End::Done)
 }
 
-fn warn(text: &str) {
+pub(super) fn warn(text: &str) {
     drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
 }
 
