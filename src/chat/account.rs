@@ -14,7 +14,12 @@ impl State {
         if self.is_over(by) {
             return;
         }
-        let owner = self.devices.get(&device).map(|known| known.row.user);
+        // Only administrators revoke hooks.
+        let owner = self
+            .devices
+            .get(&device)
+            .filter(|known| known.row.hook().is_none())
+            .map(|known| known.row.user);
         let result = match self.speaks_for(by, user) {
             Ok(()) if owner != Some(user) => Err(Refusal::NoSuchDevice),
             result => result,
@@ -33,7 +38,8 @@ impl State {
         changed(changes, set.by, set.change, result.map(drop));
         // A repeat keeps the devices that were added since the first time.
         if result == Ok(true) && !set.keep_devices {
-            let owned = self.owned.get(&set.user).cloned().unwrap_or_default();
+            let owned = self.devices_of(set.user).filter(|known| known.row.hook().is_none());
+            let owned: Vec<_> = owned.map(|known| known.row.id).collect();
             for other in owned.into_iter().filter(|id| *id != set.by.device) {
                 self.revoke(changes, other);
             }

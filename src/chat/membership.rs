@@ -244,7 +244,11 @@ impl State {
             if self.change_member(changes, id, next, RoomRole::Owner).is_ok() {
                 self.add_note(changes, author, id, &Note::Role(name, RoomRole::Owner));
             }
-        } else if room.present().is_empty() && row.last_seq == row.notes && !row.default {
+        } else if room.present().is_empty()
+            && row.last_seq == row.notes
+            && !row.default
+            && !self.hooks().any(|(_, room)| room == id)
+        {
             self.end_room(changes, id);
         }
     }

@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 pub const LABEL_BYTES: usize = 64;
 /// Most valid tokens of one user. Creating one costs no password check, so nothing else bounds them.
 pub const USER_TOKENS: usize = 256;
+/// Most tokens that a user creates in all. The row of a revoked one stays in the state.
+const USER_TOKENS_EVER: usize = 4096;
 
 impl State {
     /// The result of a command as far as the state shows it; `None` while it can still be applied.
@@ -30,6 +32,14 @@ impl State {
         self.check_admin_format()?;
         if let Requester::User { by, .. } = add.by {
             self.speaks_for(by, add.user)?;
+            // A stolen token must not create others, which would outlive its revocation.
+            if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
+                return Err(Refusal::NotAllowed);
+            }
+            let ever = self.devices_of(add.user).filter(|known| known.row.token.is_some());
+            if ever.count() >= USER_TOKENS_EVER {
+                return Err(Refusal::TooManyTokens);
+            }
         }
         let user = self.active_user(add.user)?;
         if add.label.len() > LABEL_BYTES || add.label.contains(char::is_control) {

@@ -2,8 +2,8 @@
 
 use super::{founded, loaded};
 use crate::chat::command::{
-    AccountCommand, AddToken, Attach, ChangeRoom, ChangeUser, Command, HookPost, Requester,
-    RoomAction, RoomSetting, UserAction,
+    AccountCommand, AddToken, Attach, ChangeRoom, ChangeUser, Command, HookPost, RemoveDevice,
+    Requester, RoomAction, RoomSetting, SessionRef, UserAction,
 };
 use crate::chat::event::Event;
 use crate::chat::hook_posts::RECENT_POSTS;
@@ -211,4 +211,24 @@ fn a_voice_counts_in_a_moderated_room_until_its_member_leaves() {
     in_room(&mut state, RoomAction::Remove { user, reason: "spam".into() });
     in_room(&mut state, RoomAction::SetRole { user, role: RoomRole::Member });
     assert_eq!(state.may_post(user, OPS), Err(Refusal::NotAllowed));
+}
+
+#[test]
+fn a_token_creates_no_token_and_revokes_no_hook() {
+    let (mut state, bot) = (team(FORMAT), user(BOT.into()));
+    apply(&mut state, AccountCommand::AddToken(token(BOT.into(), 11, None)));
+    log_in(&mut state, 11).unwrap();
+    let by = SessionRef { device: device(11), epoch: 1 };
+    let another = AddToken { by: Requester::User { user: bot, by }, ..token(BOT.into(), 12, None) };
+    assert_eq!(state.token_outcome(&another), Some(Err(Refusal::NotAllowed)));
+    let remove = RemoveDevice { user: bot, device: device(BOT), by, change: ChangeId::default() };
+    state.apply(0, &[Command::RemoveDevice(remove)]);
+    assert_eq!(post(&mut state, 1, 1, 1), Ok(true));
+}
+
+#[test]
+fn a_room_with_a_hook_outlives_its_members() {
+    let mut state = team(FORMAT);
+    (1..=3).for_each(|number| change(&mut state, number, UserAction::Delete).unwrap());
+    assert_eq!(post(&mut state, 1, 1, 1), Ok(true));
 }
