@@ -70,7 +70,15 @@ fn key(group: &Value, alerts: &[Value]) -> Key {
     parts.sort_unstable();
     parts.extend(["groupKey", "status"].map(|name| field(group, name).into_owned()));
     let has_times = alerts.iter().all(|alert| time(alert, "startsAt").is_some());
-    if has_times { Key::Event(hash(parts)) } else { Key::Words(hash(parts)) }
+    let name = |alert: &Value| label_text(&pairs(&alert["labels"])) + &*field(alert, "startsAt");
+    let mut names: Vec<_> = alerts.iter().map(name).collect();
+    names.sort_unstable();
+    names.push(field(group, "groupKey").into_owned());
+    if has_times {
+        Key::Alerts { subject: hash(names), key: hash(parts) }
+    } else {
+        Key::Words(hash(parts))
+    }
 }
 
 impl<'a> Alert<'a> {

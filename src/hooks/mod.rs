@@ -26,6 +26,9 @@ pub(crate) struct Post {
 pub(crate) enum Key {
     /// Identifies an event: if the same thing happens again, it has another key.
     Event(u64),
+    /// The state of the alerts that `subject` names. They may fire again with their old start, so
+    /// only a repeat of their last state is a copy.
+    Alerts { subject: u64, key: u64 },
     /// Only a hash of the words, which a later event may use again. See [`rounds`].
     Words(u64),
 }

@@ -21,8 +21,12 @@ impl Writer {
         let main = or(self.all(&message["blocks"], "\n"), || self.element(&message["text"]));
         let attachments = items(&message["attachments"]).iter().map(|one| self.attachment(one));
         let text = join([main].into_iter().chain(attachments), "\n");
+        if text.is_empty() {
+            return None;
+        }
+        // Slack has no title, but senders for other chats put one beside the text.
+        let text = join([self.element(&message["title"]), text], "\n");
         match field(message, "username") {
-            _ if text.is_empty() => None,
             name if name.is_empty() => Some(text),
             name => Some(format!("({name}) {text}")),
         }

@@ -44,6 +44,7 @@ fn anything_with_a_text_is_shown() {
         (&b"caf\xe9\r\nnext\r\n"[..], "caf\u{fffd}\nnext"),
         (b"\xef\xbb\xbf{\"text\":\"Vec<u8> &amp;lt;\"}", "Vec<u8> &lt;"),
         (br#"{"title":"Backup","message":"done"}"#, "Backup\ndone"),
+        (br#"{"title":"db1","text":"is down"}"#, "db1\nis down"),
         (br#"{"attachments":[{"fallback":"only this"}]}"#, "only this"),
     ] {
         assert_eq!(post(body).texts, [text]);
@@ -126,4 +127,14 @@ fn fields_of_unexpected_types_lose_no_post() {
         let read = read(payload.to_string().as_bytes(), 0);
         assert!(read.is_some() || !has_content(&payload), "{payload}");
     });
+}
+
+#[test]
+fn a_resolved_alert_has_the_subject_of_the_firing_one() {
+    let json = file("alertmanager", "json");
+    let keys = [post(&json).key, post(json.replace("\"firing\"", "\"resolved\"")).key];
+    let [Key::Alerts { subject: a, .. }, Key::Alerts { subject: b, .. }] = keys else {
+        panic!("{keys:?}")
+    };
+    assert_eq!(a, b);
 }

@@ -47,7 +47,7 @@ pub(super) async fn publish(
     window: Option<Duration>,
 ) -> Result<(), Rejection> {
     let (key, round, window) = match post.key {
-        Key::Event(key) => (key, 0, window.unwrap_or(EVENT_WINDOW)),
+        Key::Event(key) | Key::Alerts { key, .. } => (key, 0, window.unwrap_or(EVENT_WINDOW)),
         Key::Words(words) => {
             let round = lock(&hooks.rounds).of(device, words, Instant::now());
             (hash([words, round].map(u64::to_le_bytes)), round, window.unwrap_or(WORDS_WINDOW))
@@ -57,7 +57,8 @@ pub(super) async fn publish(
     let key = if window.is_zero() { id } else { key };
     let bodies = post.texts.into_iter().map(Body::text).collect();
     let window_ms = window.as_secs() * 1000;
-    let command = HookPost { device, token_hash, id, subject: key, key, window_ms, bodies };
+    let subject = if let Key::Alerts { subject, .. } = post.key { subject } else { key };
+    let command = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
     timeout(COMMIT_TIME, commit(hooks, &command)).await.map_err(|_| Rejection::NoMajority)??;
     if let Key::Words(words) = post.key {
         let until = Instant::now() + window;
