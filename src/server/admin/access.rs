@@ -20,14 +20,13 @@ use tokio::task::spawn_blocking;
 
 /// The parameters that are recorded of a request that does not describe itself. Others may be
 /// secret.
-const RECORDED: [&str; 14] = [
+const RECORDED: [&str; 13] = [
     "order",
     "command",
     "action",
     "name",
     "user",
     "room",
-    "hook",
     "seat",
     "host",
     "who",

@@ -166,6 +166,10 @@ pub(super) fn refusal_reason(peer: IpAddr, headers: &HeaderMap) -> Option<&'stat
     if !peer.to_canonical().is_loopback() {
         return Some(NOT_LOCAL);
     }
+    // A form needs no permission to post to another site, but names its own.
+    if headers.contains_key(header::ORIGIN) {
+        return Some("pages in a browser may not give admin commands");
+    }
     // A page in a browser on this machine must not be able to give admin commands, not even by DNS
     // rebinding. Such requests name a host instead of an address.
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());

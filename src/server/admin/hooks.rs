@@ -83,6 +83,8 @@ pub(super) async fn handle(
 ) -> Response {
     let command = match &wanted {
         HookRequest::Add(wanted) => format!("hook add {} --name {}", wanted.room, wanted.name),
+        // Longer than any name or ID, so it may hold the secret of a URL.
+        HookRequest::Revoke { hook } if hook.len() > 32 => "hook revoke".to_owned(),
         HookRequest::Revoke { hook } => format!("hook revoke {hook}"),
         HookRequest::AddBot { name, .. } => format!("bot add {name}"),
         HookRequest::BotToken { name, .. } => format!("bot token {name}"),
@@ -190,9 +192,7 @@ fn find(chat: &Chat, wanted: &str) -> Result<(UserId, DeviceId), AdminError> {
     });
     match (found.next(), found.next()) {
         (Some(only), None) => Ok(only),
-        (None, _) => {
-            Err(AdminError::missing(format!("there is no hook {wanted}; see `rustchat hook list`")))
-        }
+        (None, _) => Err(AdminError::missing("there is no such hook; see `rustchat hook list`")),
         _ => Err(AdminError::malformed(format!(
             "several hooks are called {wanted}: give the ID from `rustchat hook list`"
         ))),

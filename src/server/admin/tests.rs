@@ -125,4 +125,7 @@ async fn orders_are_taken_from_this_machine_alone_and_from_no_browser() {
     let plain = Request::post("/v1/orders").header("host", HERE).body(Body::from(good)).unwrap();
     let (code, _) = ask(&asked, HERE, plain).await;
     assert_eq!(code, StatusCode::UNSUPPORTED_MEDIA_TYPE, "a form of a page cannot say JSON");
+    let form = Request::post("/v1/verify").header("host", HERE).header("origin", "null");
+    let (code, _) = ask(&asked, HERE, form.body(Body::empty()).unwrap()).await;
+    assert_eq!(code, StatusCode::FORBIDDEN);
 }
