@@ -233,7 +233,6 @@ fn no_message_is_removed_in_place_of_a_deleted_one() {
             .messages
     };
     assert!(planned(&world) > 0);
-    let long = MessageId { origin: CLUSTER, device: device(1), group: 0, number: 2 };
-    assert_eq!(world.send(ROOM, vec![Body::deletion(long)]), []);
+    assert_eq!(world.send(ROOM, vec![Body::deletion(message(2))]), []);
     assert_eq!(planned(&world), 0);
 }
