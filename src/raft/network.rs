@@ -241,6 +241,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 // It is tried again and again while the server is down.
                 if self.ctx.live().contains(&self.target) {
                     tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
+                } else {
+                    tracing::debug!(seat = self.node_id, %why, "sending a snapshot failed");
                 }
                 StreamingError::Unreachable(Unreachable::from_string(why))
             }),
