@@ -74,7 +74,10 @@ fn every_server_tells_the_cluster_its_events_and_its_numbers() {
 
 /// The metrics match what was done, in the format of Prometheus.
 fn numbers(cluster: &Cluster, leader: u32) {
-    let (code, text) = get(cluster.admin(leader), "/metrics").unwrap();
+    let (code, text) = wait_until(SOON, "the format is raised, so space is counted", || {
+        let (code, text) = get(cluster.admin(leader), "/metrics").unwrap();
+        text.contains("rustchat_history_bytes").then_some((code, text))
+    });
     assert_eq!(code, 200);
     let value = |name: &str| {
         let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));

@@ -49,6 +49,7 @@ fn tamper(cluster: &mut Cluster, node_id: u32, change: impl AsyncFnOnce(&dyn Sto
 fn equal_under_load(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.healthy();
+    crate::hooks::create_ops(&cluster);
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     let old = alice.send("bob", &["old"; 4]);
