@@ -20,11 +20,11 @@ fn the_newest_are_kept_and_only_verified_ones_count() {
     site.shows(1, "status", "last backup: none known");
     let made = [(); 3].map(|()| site.run(1, 0, "backup create --dir all --keep 2"));
     let made = made.map(|said| said.split_once(": ok").unwrap().0.to_owned());
-    let noted = last_success(&site);
-    assert!(noted > 0.0);
     site.run(1, 0, "backup create --dir offline");
     site.run(1, 0, "backup create --dir offline --keep 1 --stale-ok");
     assert_eq!(fs::read_dir(site.path("offline")).unwrap().count(), 2, "a stale one replaces none");
+    let noted = last_success(&site);
+    assert!(noted > 0.0);
 
     site.stop(1);
     site.run(1, 3, "backup create --dir all --keep 1");
