@@ -279,6 +279,10 @@ mod tests {
                 let any = rand::rng().random_range(0..letters.len());
                 line.push_str(if length % 2 == 0 { "x" } else { letters[any] });
             }
+            // A last piece of nothing but white space is left out, like a blank line.
+            if line.ends_with([' ', '\t']) {
+                line.push('z');
+            }
             let text = format!("first\n{line}\r\nlast");
             let pieces = read(text.as_bytes(), false).await;
             let (first, last) = (pieces.first().unwrap(), pieces.last().unwrap());
