@@ -78,7 +78,11 @@ async fn launch(config: ServerConfig) -> Running {
     let (address, stop) = (config.client_listen, CancellationToken::new());
     let (ready, is_ready) = oneshot::channel();
     let (beat, liveness) = watch::channel(Liveness::default());
-    let end = tokio::spawn(run(config, stop.clone(), ready, beat));
+    let (data, stopped) = (tempfile::tempdir().unwrap(), stop.clone());
+    let end = tokio::spawn(async move {
+        let config = ServerConfig { data: data.path().to_owned(), ..config };
+        Box::pin(run(config, stopped, ready, beat)).await
+    });
     timeout(DEADLINE, is_ready).await.expect("ready in time").expect("a server that starts");
     Running { address, stop, end, pulse: liveness }
 }
