@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_in_the_order_of_the_times() {
+    fn timestamps_sort_chronologically() {
         let random = (0..10_000).map(|_| rand::random_range(0..250_000_000_000_000));
         let near = (0..3000).map(|ms| 1_700_000_000_000 + ms);
         let mut times: Vec<u64> = random.chain(near).chain([0, u64::MAX]).collect();

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_read_what_they_write_and_nothing_else() {
+    fn ids_round_trip_and_reject_other_text() {
         let id = ClusterId([0xab; 16]);
         assert_eq!(ClusterId::parse(&id.to_string()), Some(id));
         for bad in ["", "ab", &"zz".repeat(16), &"é".repeat(16)] {

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn notes_read_what_they_write() {
+    fn notes_round_trip() {
         let bob = || "bob".to_owned();
         let notes = [
             Note::Created,

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn letters_count_and_not_their_encoding() {
+    fn passwords_are_normalized() {
         let composed = "caf\u{e9} 🔑 pass wort";
         let others = [
             "cafe\u{301} 🔑 pass wort",

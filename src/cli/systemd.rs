@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn what_did_not_go_out_is_said_again() {
+    fn a_failed_notification_is_sent_again() {
         let (mut core, now) = (Core::new(Some(Duration::from_secs(4))), Instant::now());
         let words = core.on_liveness(&pulse(1, None), now);
         assert_eq!(words.len(), 3, "{words:?}");

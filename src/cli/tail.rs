@@ -182,7 +182,7 @@ async fn print_all(
                 ClientEvent::Conversation(info) => choice.learn(talk, &info),
                 ClientEvent::Messages(run) if choice.takes(run.conversation) => {
                     let (conversation, mut last) = (run.conversation, run.last_seq());
-                    // A bot that read its own messages could answer them for ever.
+                    // A bot that read its own messages could answer them forever.
                     let is_hidden = args.pipe && run.sender == talk.me;
                     if let Some(mut run) = before.new_in(run).filter(|_| !is_hidden) {
                         wanted -= limit(&mut run, wanted);

@@ -101,7 +101,7 @@ async fn several_clusters_are_told_apart_and_the_wanted_one_ends_the_wait() {
 }
 
 #[tokio::test]
-async fn who_may_not_answer_has_no_socket() {
+async fn a_server_that_may_not_answer_has_no_socket() {
     let port = free_port();
     let server = server(port, 1, 1, false);
     let silence = Duration::from_millis(300);

@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_strangers_say_stays_in_bounds() {
+    fn untrusted_announcements_are_bounded() {
         seeds(300, |rng| {
             let (name, address) = (random::text(rng).repeat(9), random::text(rng));
             let address = format!("{address}:7101");

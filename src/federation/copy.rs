@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_guest_who_takes_nothing_holds_a_step_and_is_given_up() {
+    async fn a_guest_that_stops_reading_is_bounded_and_times_out() {
         let ((mut server, from_home), (to_guest, guest)) =
             (tokio::io::duplex(1024), tokio::io::duplex(1024));
         let stuck = Duration::from_millis(50);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_side_that_says_nothing_is_given_up() {
+    async fn a_silent_side_times_out() {
         let ((from, _other), (to, _guest)) = (tokio::io::duplex(64), tokio::io::duplex(64));
         let silence = Duration::from_millis(10);
         let error = pump(from, to, silence, limits::CLIENT_WRITE_TIMEOUT).await.unwrap_err();

@@ -48,7 +48,7 @@ pub(crate) struct Announcement {
     pub others: Vec<String>,
 }
 
-/// Decides about discovery. Created anew whenever this node becomes the leader.
+/// Decides about discovery. Recreated whenever this node becomes the leader.
 #[derive(Debug)]
 pub(crate) struct ClusterDiscovery {
     /// `host:port` of other clusters, from the settings.

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn one_user_and_one_cluster_take_no_more_than_their_places() {
+    fn slots_are_limited_per_user_and_per_cluster() {
         let guests = GuestSlots::default();
         let mut nodes = Vec::new();
         for _ in 0..limits::GUESTS_PER_USER {

@@ -106,7 +106,7 @@ mod tests {
 
     /// Whatever the other cluster answers, only exports that continue the log are proposed.
     #[test]
-    fn only_what_follows_is_proposed() {
+    fn only_consecutive_exports_are_proposed() {
         seeds(2_000, |rng| {
             let link = link(rng.random_range(0..3));
             let at = link.imported;
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn what_it_refuses_for_decides_what_comes_next() {
+    fn the_refusal_code_decides_the_next_step() {
         let link = link(4);
         let refused = |reason, generation, retry_ms| {
             let text = String::new();

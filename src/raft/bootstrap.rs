@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn where_data_may_have_been_lost_fewer_found_or_nobody() {
+    fn possible_data_loss_restricts_bootstrap() {
         let all = RaftConfig { founders: Founders::All, ..config(3) };
         assert!(!may_found(&all, &peers(&all, &[2])), "the third may have data");
         assert!(may_found(&all, &peers(&all, &[2, 3])));
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn whom_it_voted_for_has_time_to_be_heard() {
+    fn a_voter_gives_its_candidate_time_to_win() {
         let (mut elections, now) = (Elections::default(), Instant::now());
         let led = ElectionView { led: true, ..view(&[1, 2, 3]) };
         elections.on_view(&led, now, 0.0);
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_led_node_does_not_campaign_and_one_alone_does_so_at_once() {
+    fn a_follower_does_not_campaign_and_a_single_node_does_at_once() {
         let now = Instant::now();
         let mut elections = Elections::default();
         let led = ElectionView { led: true, ..view(&[1, 2, 3]) };

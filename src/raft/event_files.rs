@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_costs_the_damaged_lines_alone_and_what_is_old_goes() {
+    fn damage_loses_only_its_lines_and_old_events_expire() {
         let dir = tempfile::tempdir().unwrap();
         let now = 1_800_000_000_000;
         let line = |id, at| serde_json::to_string(&EventLine::from(&event(id, at))).unwrap();

@@ -84,7 +84,7 @@ pub(super) fn connect(
 ///
 /// # Errors
 /// The store failed.
-pub(super) async fn join_cluster(ctx: &NodeContext, knocked: &Notify) -> Result<(), StoreError> {
+pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Result<(), StoreError> {
     let config = &ctx.config;
     if !handshake::pristine(ctx.store.as_ref()) || !bootstrap::may_look_for_founders(config) {
         return Ok(());
@@ -115,7 +115,7 @@ pub(super) async fn join_cluster(ctx: &NodeContext, knocked: &Notify) -> Result<
         }
         tokio::select! {
             changed = peers.changed() => if changed.is_err() { return Ok(()) },
-            () = knocked.notified() => return Ok(()),
+            () = contacted.notified() => return Ok(()),
         }
     }
 }

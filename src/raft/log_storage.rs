@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_an_unavailable_store_did_not_take_can_be_read_but_never_counts_as_stored() {
+    async fn entries_that_an_unavailable_store_missed_are_readable_but_not_durable() {
         let store = Arc::new(Memory::new(1));
         let stop = StopSignal::new();
         let log_size = Arc::new(LogSize::new(1 << 20, 0, store.bounds()));

@@ -216,12 +216,12 @@ enum NextId {
 }
 
 fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId {
-    let of_seat = || members.iter().filter(|(id, _)| node_id_of(**id) == new.node_id);
+    let with_node_id = || members.iter().filter(|(id, _)| node_id_of(**id) == new.node_id);
     let same = |node: &Member| new.incarnation.is_some() && node.incarnation == new.incarnation;
-    if let Some((id, _)) = of_seat().find(|(_, node)| same(node)) {
+    if let Some((id, _)) = with_node_id().find(|(_, node)| same(node)) {
         return NextId::Known(*id);
     }
-    match of_seat().max_by_key(|(id, _)| **id) {
+    match with_node_id().max_by_key(|(id, _)| **id) {
         Some((id, node)) if node.held && node.incarnation.is_none() => NextId::Kept(*id),
         Some((id, node)) => NextId::New { id: id + 1000, held: node.held },
         None => {
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seat_filled_anew_gets_the_next_id_and_keeps_it() {
+    fn a_replacement_server_gets_the_next_raft_id_and_keeps_it() {
         let members = BTreeMap::from([member(1, 1), member(2, 2), member(1002, 3)]);
         let next = |node_id, incarnation| next_id(&members, &member(node_id, incarnation).1, NOW);
         let new = |id| NextId::New { id, held: false };
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_for_a_place_that_an_operator_made_gets_it_and_nobody_else() {
+    fn a_reserved_membership_goes_only_to_its_server() {
         let held =
             |incarnation| Member { node_id: 4, held: true, incarnation, ..Member::default() };
         let next = |old: Member| next_id(&[(7004, old)].into(), &member(4, 9).1, NOW);

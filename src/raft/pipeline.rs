@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_counts_behind_what_was_not_taken() {
+    fn replies_after_a_rejected_request_are_void() {
         use AppendEntriesResponse::{Conflict, PartialSuccess, Success};
         let requests = || vec![request(1, 3), request(3, 6), request(6, 7)];
         assert_eq!(told(requests(), |_| Conflict), [Err(1)]);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_are_asked_at_a_time() {
+    fn requests_in_flight_are_bounded() {
         let asked = AtomicUsize::new(0);
         let requests = stream::iter((1..100).map(|n| request(n, n + 1)));
         let ask = |_| {

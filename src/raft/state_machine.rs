@@ -76,7 +76,7 @@ pub(super) struct StateMachine {
     machine: Arc<Mutex<Box<dyn Machine>>>,
     applied: Arc<Applied>,
     store: Arc<dyn Store>,
-    halt: StopSignal,
+    stop: StopSignal,
 }
 
 impl StateMachine {
@@ -91,12 +91,7 @@ impl StateMachine {
             last: watch::Sender::new(machine.checkpoint().applied),
             facts: StdMutex::new(known),
         };
-        Self {
-            machine: Arc::new(Mutex::new(machine)),
-            applied: Arc::new(applied),
-            store,
-            halt: stop,
-        }
+        Self { machine: Arc::new(Mutex::new(machine)), applied: Arc::new(applied), store, stop }
     }
 
     pub(super) fn applied(&self) -> Arc<Applied> {
@@ -113,12 +108,12 @@ impl StateMachine {
     /// stopped, because the state must not get ahead of a log that accepts nothing any more.
     async fn writable(&self) -> io::Result<MutexGuard<'_, Box<dyn Machine>>> {
         let machine = self.machine.lock().await;
-        if self.halt.has_ended() {
+        if self.stop.has_ended() {
             return Err(io::Error::other("the server has stopped"));
         }
-        if let Err(error) = self.halt.check_store() {
+        if let Err(error) = self.stop.check_store() {
             drop(machine);
-            self.halt.wait_for_end().await;
+            self.stop.wait_for_end().await;
             return Err(error);
         }
         Ok(machine)
@@ -133,7 +128,7 @@ impl StateMachine {
         let mut machine = self.writable().await?;
         if let Err(error) = machine.apply(entries).await {
             drop(machine);
-            return Err(self.halt.stop_for_store_and_wait(error).await);
+            return Err(self.stop.stop_for_store_and_wait(error).await);
         }
         self.applied.set(machine.as_ref(), page.at_ms.take());
         drop(machine);
@@ -145,7 +140,7 @@ impl StateMachine {
     async fn meta(&self) -> io::Result<Option<RaftSnapshotMeta>> {
         let checkpoint = self.machine.lock().await.checkpoint();
         let Some(id) = checkpoint.applied else { return Ok(None) };
-        let last_membership = stored_membership(&checkpoint, &self.halt)?;
+        let last_membership = stored_membership(&checkpoint, &self.stop)?;
         Ok(Some(RaftSnapshotMeta { last_log_id: Some(type_config::log_id(id)), last_membership }))
     }
 }
@@ -218,7 +213,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let checkpoint = self.machine.lock().await.checkpoint();
         Ok((
             checkpoint.applied.map(type_config::log_id),
-            stored_membership(&checkpoint, &self.halt)?,
+            stored_membership(&checkpoint, &self.stop)?,
         ))
     }
 
@@ -228,7 +223,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let mut page = ApplyBatch::default();
         while let Some((entry, responder)) = entries.try_next().await? {
-            page.add(&entry, responder, &self.halt)?;
+            page.add(&entry, responder, &self.stop)?;
             if page.full() {
                 self.apply_page(&mut page).await?;
             }
@@ -241,7 +236,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             meta: self.meta().await,
             machine: Arc::clone(&self.machine),
             store: Arc::clone(&self.store),
-            halt: self.halt.clone(),
+            stop: self.stop.clone(),
         }
     }
 
@@ -264,7 +259,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         };
         if let Err(error) = installed {
             drop(machine);
-            return Err(self.halt.stop_for_store_and_wait(error).await);
+            return Err(self.stop.stop_for_store_and_wait(error).await);
         }
         self.applied.set(machine.as_ref(), None);
         Ok(())
@@ -282,7 +277,7 @@ pub(super) struct SnapshotBuilder {
     meta: io::Result<Option<RaftSnapshotMeta>>,
     machine: Arc<Mutex<Box<dyn Machine>>>,
     store: Arc<dyn Store>,
-    halt: StopSignal,
+    stop: StopSignal,
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
@@ -291,7 +286,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
         let meta = std::mem::replace(&mut self.meta, Ok(None))?.unwrap_or_default();
         if let Err(error) = self.store.persist().await {
-            return Err(self.halt.stop_for_store_and_wait(error).await);
+            return Err(self.stop.stop_for_store_and_wait(error).await);
         }
         Ok(Snapshot { meta, snapshot: SnapshotData::Local(Arc::clone(&self.machine)) })
     }

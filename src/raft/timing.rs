@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_under_way_is_told_and_what_is_over_counts_for_ten_seconds() {
+    fn running_operations_are_reported_and_finished_ones_count_for_ten_seconds() {
         let timing = Timing::new("of_a_test_seconds");
         assert_eq!(timing.summary(), TimingSummary::default());
         let running = timing.begin();

@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_down_or_behind_is_passed_over_and_a_lone_leader_serves() {
+    fn down_or_lagging_servers_are_skipped_and_a_lone_leader_serves() {
         let mut placement = Placement::default();
         let status = leader(&[(2, true, Some(100)), (3, false, Some(5_000)), (4, true, None)]);
         assert_eq!(placement.choose(false, 1, &status), Destination::Here);

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_lost_is_submitted_again_and_what_cannot_be_is_forgotten() {
+    fn lost_markers_are_resubmitted_and_invalid_ones_dropped() {
         let (state, mut marks, start) = (state(), ReadMarkers::default(), Instant::now());
         marks.advance(&to(7));
         let stranger = Advance { conversation: ConversationId(99), ..to(7)[0] };

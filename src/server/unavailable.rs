@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_is_answered_and_who_would_chat_goes_elsewhere() {
+    fn status_requests_are_answered_and_chat_clients_are_turned_away() {
         let status = status(Some(2));
         let ask = |purpose| on_hello(&hello(purpose), &status);
         let ServerMsg::Status(said) = ask(Purpose::Status) else { panic!("no status") };
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_led_itself_does_not_say_that_it_leads() {
+    fn a_former_leader_does_not_claim_to_lead() {
         let status = status(Some(1));
         assert_eq!(status.leader, None);
         assert!(matches!(on_hello(&hello(Purpose::Where), &status), ServerMsg::GoAway { .. }));

@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_is_told_to_be_in_trouble_once_and_to_be_well_once() {
+    fn disk_trouble_and_recovery_are_each_reported_once() {
         let (mut troubles, begin) = (DiskProblems::default(), Instant::now());
         let at = |s| begin + Duration::from_secs(s);
         let slow = || vec![Reason::SlowDisk];

@@ -34,7 +34,7 @@ fn logged(text: &str, form: Option<bool>) -> String {
 }
 
 #[test]
-fn nobody_acts_on_a_terminal_or_makes_a_line_by_a_log_as_text() {
+fn text_logs_cannot_control_a_terminal_or_forge_a_line() {
     for (name, text) in hostile::texts() {
         let plain = logged(&text, Some(false));
         assert_eq!(terminal::lines(plain.as_bytes()), Ok(()), "{name}");

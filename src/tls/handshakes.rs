@@ -61,7 +61,7 @@ mod tests {
     const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
     #[tokio::test]
-    async fn they_are_done_on_their_own_thread_while_anybody_waits() {
+    async fn handshakes_run_on_their_own_thread_while_a_caller_waits() {
         let handshakes = Handshakes::start().unwrap();
         let name = async { Ok(thread::current().name().map(str::to_owned)) };
         assert_eq!(handshakes.run(name).await.unwrap().as_deref(), Some("handshakes"));
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_thread_ends_with_the_last_who_could_use_it() {
+    async fn the_thread_ends_with_its_last_handle() {
         let handshakes = Handshakes::start().unwrap();
         let (held, gone) = oneshot::channel::<()>();
         drop(handshakes.thread.spawn(async move {

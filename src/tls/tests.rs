@@ -90,7 +90,7 @@ fn keys_are_agreed_on_by_x25519_whatever_the_library_would_take_first() {
 }
 
 #[tokio::test]
-async fn servers_prove_their_cluster_and_their_seat_to_each_other() {
+async fn servers_prove_their_cluster_and_node_id_to_each_other() {
     let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (west, east) = (authority("west"), authority("east"));
     let [one, two] =
@@ -164,7 +164,7 @@ fn hints_are_of_the_node_that_signed_them_and_nothing_else_passes() {
 }
 
 #[test]
-fn what_does_not_belong_together_is_refused_in_words() {
+fn mismatched_keys_are_refused_with_a_reason() {
     let (west, now) = (authority("west"), SystemTime::now());
     let (one, two) = (west.node(1, now, 9).unwrap(), west.node(1, now, 9).unwrap());
     let parts = |text: &str| pem::parse_many(text).unwrap();
@@ -250,7 +250,7 @@ async fn carry(
 
 /// A connection within two others. The relay is the end of both, but sees neither key nor text.
 #[tokio::test]
-async fn a_connection_within_another_is_of_who_is_at_its_end() {
+async fn a_nested_connection_authenticates_its_far_end() {
     let (near_dir, far_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (west, east) = (authority("west"), authority("east"));
     let carrier = Server::new(&identity(near_dir.path(), &west, 1)).unwrap();

@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_terminal_may_draw_wider_harms_neither_its_row_nor_the_next() {
+    fn ambiguous_widths_do_not_damage_any_row() {
         // Each takes two cells. At the end of the row, there is room for the first part only.
         for joined in ["👩\u{200d}🚀", "👩🏽", "🏳\u{fe0f}\u{200d}🌈"] {
             let mut before = Buffer::empty(Rect::new(0, 0, 7, 2));

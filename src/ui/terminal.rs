@@ -364,7 +364,7 @@ mod tests {
 
     /// Runs this test again in a terminal of its own, where it panics.
     #[test]
-    fn a_panic_gives_the_terminal_back_before_it_speaks() {
+    fn a_panic_restores_the_terminal_before_printing() {
         if std::env::var_os(PANICS).is_some() {
             let mut screen = Screen::open().unwrap();
             screen.draw(|_| {}).unwrap();
@@ -374,7 +374,7 @@ mod tests {
         let pair = native_pty_system().openpty(size).unwrap();
         let mut command = CommandBuilder::new(std::env::current_exe().unwrap());
         command.args(["--exact", "--nocapture"]);
-        command.arg("ui::terminal::tests::a_panic_gives_the_terminal_back_before_it_speaks");
+        command.arg("ui::terminal::tests::a_panic_restores_the_terminal_before_printing");
         command.env(PANICS, "1");
         let mut child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);

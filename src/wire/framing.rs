@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_reserves_nothing() {
+    fn a_length_prefix_allocates_nothing() {
         let mut decoder = Decoder::new(limits::FRAME_SERVER);
         decoder.feed(&u32::try_from(limits::FRAME_SERVER).unwrap().to_be_bytes());
         assert_eq!(decoder.next(), Ok(None));

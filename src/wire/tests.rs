@@ -37,7 +37,7 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 #[test]
-fn everything_comes_back_as_it_was_written() {
+fn all_messages_round_trip() {
     seeds(5000, |rng| {
         let message = random::client_msg(rng);
         assert_eq!(decode_client(encode_client(&message)), Ok(message));
@@ -136,7 +136,7 @@ fn no_damaged_message_makes_a_reader_panic() {
 }
 
 #[test]
-fn unknown_messages_are_told_from_damaged_ones() {
+fn unknown_messages_are_distinguished_from_damaged_ones() {
     // Field 100 with a value of one byte: a message of a newer protocol.
     let newer = Bytes::from_static(&[0xa2, 0x06, 0x01, 0x00]);
     assert_eq!(decode_client(newer.clone()), Err(WireError::Unknown("client message")));
@@ -286,7 +286,7 @@ fn an_entry_finds_what_it_wrote() {
 
 /// Stores the rows of a log, restarts from them now and then, and continues.
 #[test]
-fn a_state_lives_on_in_its_rows() {
+fn a_state_is_rebuilt_from_its_rows() {
     seeds(60, |rng| {
         let log = log(rng, 50);
         let (mut full, mut node) = (State::default(), State::default());

@@ -48,7 +48,7 @@ mod tests {
     use crate::wire::{client, random};
 
     #[test]
-    fn what_is_counted_is_what_is_there() {
+    fn counts_match_the_contents() {
         seeds(500, |rng| {
             let message = random::client_msg(rng);
             let bytes = client::encode_client(&message);
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_ends_the_count() {
+    fn malformed_bytes_end_the_count() {
         let two = [0x0a, 0, 0x0a, 0];
         assert_eq!(count(&two, &[1]), 2);
         assert_eq!(count(&[&two[..], &[0x0a, 9, 1]].concat(), &[1]), 2);

@@ -17,7 +17,7 @@ over_every_store! {
     a_device_needs_its_password_once,
     accounts_outlive_their_leader,
     a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again,
-    who_logs_out_leaves_nothing_behind,
+    logout_leaves_nothing_behind,
     another_password_logs_the_other_devices_out,
     a_login_that_was_overheard_is_worth_nothing,
     new_users_come_by_invitation_where_an_operator_says_so,
@@ -135,7 +135,7 @@ fn a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again(stores: 
     assert_eq!(devices(&cluster, &alice)[1]["revoked"], false);
 }
 
-fn who_logs_out_leaves_nothing_behind(stores: Stores) {
+fn logout_leaves_nothing_behind(stores: Stores) {
     let cluster = stores.start(1);
     cluster.leader();
     let alice = cluster.person("alice");

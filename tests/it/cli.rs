@@ -21,7 +21,7 @@ fn run(words: &[&str]) -> (i32, String, String) {
 }
 
 #[test]
-fn every_mistake_has_its_code_and_a_word_that_helps() {
+fn every_error_has_an_exit_code_and_a_hint() {
     let table: &[(&[&str], i32, &str)] = &[
         (&[], 64, "Usage"),
         (&["sreve"], 64, "serve"),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 over_every_store! {
     two_people_on_two_servers_hear_each_other,
-    what_was_missed_comes_first_and_only_once,
+    missed_messages_come_first_and_only_once,
     the_conversation_goes_on_when_the_leader_dies,
     all_servers_die_while_sending_and_nothing_acknowledged_is_lost,
 }
@@ -43,7 +43,7 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     });
 }
 
-fn what_was_missed_comes_first_and_only_once(stores: Stores) {
+fn missed_messages_come_first_and_only_once(stores: Stores) {
     let cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

@@ -109,7 +109,7 @@ fn an_election_is_seen_as_it_happens() {
 }
 
 #[test]
-fn the_terminal_is_given_back_and_small_ones_are_borne() {
+fn the_terminal_is_restored_and_small_sizes_work() {
     let cluster = Cluster::start(1);
     cluster.leader();
     for name in ["TERM", "HUP", "INT"] {

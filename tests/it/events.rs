@@ -78,7 +78,7 @@ fn the_survivors_tell_the_whole_election() {
 }
 
 #[test]
-fn what_happens_is_followed_until_a_signal() {
+fn events_are_followed_until_a_signal() {
     let mut cluster = Cluster::start(3);
     let old = cluster.leader();
     let mut follows = command(&cluster, &["events", "--json", "--follow"]);
@@ -141,7 +141,7 @@ fn a_script_waits_for_what_it_needs() {
 }
 
 #[test]
-fn a_cluster_is_found_on_the_network_by_those_who_name_nobody() {
+fn a_cluster_is_discovered_without_an_address() {
     let cluster = Cluster::start(3);
     cluster.leader();
     let place = cluster.home().join("elsewhere");

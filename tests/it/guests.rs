@@ -53,7 +53,7 @@ fn at(person: &Person, server: std::net::SocketAddr) -> Person {
 }
 
 #[test]
-fn a_guest_goes_on_where_they_were_and_goes_on_at_home_afterwards() {
+fn a_device_resumes_as_a_guest_and_again_at_home() {
     let (west, east) = linked(1, 1);
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
@@ -85,7 +85,7 @@ fn a_guest_goes_on_where_they_were_and_goes_on_at_home_afterwards() {
 }
 
 #[test]
-fn who_was_never_at_home_is_told_to_go_there_first() {
+fn a_first_login_must_be_at_the_home_cluster() {
     let (west, east) = linked(1, 1);
     let bob = east.person("bob");
     bob.register();
@@ -95,7 +95,7 @@ fn who_was_never_at_home_is_told_to_go_there_first() {
 }
 
 #[test]
-fn nobody_is_carried_where_either_operator_does_not_say_so() {
+fn relaying_needs_the_consent_of_both_operators() {
     let (west, east) = (named("west", 1), named("east", 1));
     let bob = east.person("bob");
     bob.register();
@@ -262,7 +262,7 @@ fn finds(all: &[u8], part: &[u8]) -> bool {
 }
 
 #[test]
-fn whoever_carries_a_guest_sees_no_secret_and_no_word_and_cannot_speak_for_them() {
+fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     let (west, east) = linked(1, 1);
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
@@ -339,7 +339,7 @@ fn visited(west: &Cluster, certificate: &DeviceCertificate, signature: &Bytes) -
 }
 
 #[test]
-fn who_can_reach_home_goes_home_and_who_cannot_is_a_guest() {
+fn a_client_is_a_guest_only_if_home_is_unreachable() {
     // Both clusters answer discovery on the same port, as on one network.
     let east = named("east", 1);
     let west = Cluster::setup().named("west").discovery(east.discovery()).start(1);

@@ -17,7 +17,7 @@ fn keys(home: &Path, words: &[&str]) -> Output {
 }
 
 #[test]
-fn all_keys_are_made_whoever_reads_about_it() {
+fn all_keys_are_made_even_if_the_output_is_closed() {
     for full in [false, true] {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let home = home.path();
@@ -40,7 +40,7 @@ fn all_keys_are_made_whoever_reads_about_it() {
 }
 
 #[test]
-fn what_is_missing_is_completed_and_no_second_authority_is_made() {
+fn missing_keys_are_added_without_a_second_authority() {
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let home = home.path();
     fs::write(home.join("nodes.conf"), include_str!("../../nodes.conf")).unwrap();

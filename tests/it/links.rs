@@ -7,7 +7,7 @@ use std::time::Duration;
 
 over_every_store! {
     a_message_crosses_and_the_answer_comes_back,
-    what_was_read_there_shows_here,
+    read_markers_cross_the_link,
     both_clusters_lose_power_and_go_on_where_they_were,
 }
 
@@ -67,7 +67,7 @@ fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
     east.same_state();
 }
 
-fn what_was_read_there_shows_here(stores: Stores) {
+fn read_markers_cross_the_link(stores: Stores) {
     let (west, east) = linked(stores);
     let (alice, bob) = (west.person("alice"), east.person("bob"));
     bob.register();
@@ -148,7 +148,7 @@ fn both_clusters_lose_power_and_go_on_where_they_were(stores: Stores) {
 }
 
 #[test]
-fn a_line_that_is_cut_or_swallows_everything_is_made_again() {
+fn a_cut_or_black_holed_link_reconnects() {
     let west = Cluster::setup().named("west").start(1);
     // On different networks: each cluster is found only by its address.
     let east = Cluster::setup().named("east").start(1);

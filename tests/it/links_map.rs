@@ -236,7 +236,7 @@ fn a_link_moves_on_to_another_server_where_its_own_is_gone() {
 }
 
 #[test]
-fn whoever_is_new_is_trusted_where_an_operator_says_so() {
+fn new_clusters_are_trusted_if_the_operator_enables_it() {
     let (west, east) =
         in_one_network(1, |setup| setup.variable("RUSTCHAT_TRUST_NEW_LINKS", "true"));
     wait_until(SOON, "both links are up", || {

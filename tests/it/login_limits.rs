@@ -51,7 +51,7 @@ impl Slow {
 }
 
 #[test]
-fn who_is_slow_or_silent_is_out_in_bounded_time() {
+fn slow_or_silent_logins_time_out() {
     let cluster = Cluster::start(1);
     let address = cluster.address(cluster.leader().seat);
     let bare = || Stranger::bare(cluster.elsewhere(0), address).unwrap();
@@ -184,7 +184,7 @@ fn drip(cluster: &Cluster, servers: &[SocketAddr], enough: &AtomicBool, made: &A
 /// While thousands of slow clients are connected to the leader and a follower, a user from another
 /// address registers, logs in and chats, and there is no election.
 #[test]
-fn thousands_that_drip_keep_nobody_out_and_elect_nobody() {
+fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
     allow_files(DRIPS as u64 + 1_000);
     let cluster = Cluster::start(3);
     let before = cluster.leader();
@@ -250,7 +250,7 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
 /// While many addresses guess passwords without a pause, a user with the right password logs in
 /// from another address, and there is no election.
 #[test]
-fn guessing_passwords_keeps_nobody_out_and_elects_nobody() {
+fn password_guessing_blocks_no_login_and_causes_no_election() {
     let cluster = Cluster::start(3);
     let before = cluster.leader();
     let follower = cluster.node_ids().into_iter().find(|node_id| *node_id != before.seat).unwrap();

@@ -97,7 +97,7 @@ fn assert_plain(documents: &Documents) {
 /// reads, even if he reads only a part.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn what_somebody_has_not_read_is_found_by_asking_for_it() {
+fn unread_messages_can_be_queried() {
     let mut cluster = Stores::Mixed.start(3);
     cluster.leader();
     let (alice, mut bob) = (cluster.person("alice"), hello(&cluster, "bob"));

@@ -83,7 +83,7 @@ async fn messages(events: &mut Receiver<ClientEvent>, count: usize) -> Vec<(u64,
 }
 
 #[test]
-fn what_was_written_while_no_server_answered_arrives_once_and_in_order() {
+fn offline_messages_arrive_once_and_in_order() {
     let mut cluster = Cluster::start(3);
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();

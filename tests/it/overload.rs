@@ -49,7 +49,7 @@ fn an_address_that_has_its_share_displaces_itself_alone() {
     let mut crowd: Vec<Raw> = (0..limits::PENDING_LOGINS_PER_ADDRESS)
         .map(|_| Raw::open_from(greedy, address, device))
         .collect();
-    wait_until(Duration::from_secs(10), "the oldest of them gives way", || {
+    wait_until(Duration::from_secs(10), "the oldest of them is evicted", || {
         let mut late = Raw::open_from(greedy, address, device);
         late.hello(true);
         match late.try_receive() {

@@ -7,14 +7,14 @@ use std::process::Stdio;
 use std::time::Duration;
 
 over_every_store! {
-    what_was_acknowledged_survives_the_death_of_all_servers,
+    acknowledged_messages_survive_killing_all_servers,
     an_acknowledged_message_lies_on_the_disks_of_a_majority,
     a_server_whose_log_is_gone_catches_up_by_snapshot,
 }
 
 /// All servers are killed while a user sends. After the restart, every acknowledged message is on
 /// every server, once and in order.
-fn what_was_acknowledged_survives_the_death_of_all_servers(stores: Stores) {
+fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

@@ -296,7 +296,7 @@ fn until_text(raw: &mut Raw, last: &str) -> Vec<String> {
 }
 
 #[test]
-fn whoever_is_removed_or_banned_hears_nothing_more() {
+fn removed_or_banned_members_get_no_more_messages() {
     let cluster = Cluster::start(3);
     let other = cluster.leader().seat % 3 + 1;
     let alice = cluster.person("alice");

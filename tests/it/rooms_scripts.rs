@@ -43,7 +43,7 @@ fn lines_name_the_room_and_only_json_has_its_changes() {
 }
 
 #[test]
-fn what_was_written_without_a_server_is_sent_to_the_room_later() {
+fn offline_messages_reach_the_room_later() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

@@ -214,7 +214,7 @@ fn drafts_survive_a_kill() {
 
 /// The recipient is new to alice, no majority is up, and the program ends before one is.
 #[test]
-fn what_is_written_without_a_majority_arrives_once() {
+fn messages_written_without_a_majority_arrive_once() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
     let (alice, bob, carol) =

@@ -8,13 +8,13 @@ use std::process::Stdio;
 use std::time::Duration;
 
 over_every_store! {
-    what_a_signal_interrupts_is_sent_by_the_next_run,
+    an_interrupted_send_is_finished_by_the_next_run,
     processes_of_one_user_on_one_machine_do_not_disturb_each_other,
 }
 
 const SOON: Duration = Duration::from_secs(15);
 
-fn what_a_signal_interrupts_is_sent_by_the_next_run(stores: Stores) {
+fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

@@ -105,7 +105,7 @@ fn seconds(key: &str) -> Duration {
 }
 
 #[test]
-fn the_unit_starts_what_there_is_and_waits_long_enough() {
+fn the_unit_runs_a_valid_command_and_waits_long_enough() {
     let [start] = unit("ExecStart")[..] else { panic!("one command is started") };
     let cli = Cli::try_parse_from(start.split(' ')).unwrap_or_else(|why| panic!("{start}: {why}"));
     let Command::Serve(args) = cli.command else { panic!("{start} is no server") };

@@ -48,7 +48,7 @@ fn stay(real: &mut Cluster, other: &Cluster, tail: &Talk, heard: usize, told: &s
 }
 
 #[test]
-fn a_copy_to_look_into_takes_nobody() {
+fn a_restored_test_copy_attracts_no_clients() {
     let mut real = Cluster::start(1);
     real.leader();
     let (alice, bob) = (real.person("alice"), real.person("bob"));
@@ -93,7 +93,7 @@ fn a_copy_to_look_into_takes_nobody() {
 }
 
 #[test]
-fn a_cluster_founded_anew_waits_for_the_users_word() {
+fn a_recreated_cluster_needs_the_users_confirmation() {
     let mut real = Cluster::start(1);
     real.leader();
     let (alice, bob) = (real.person("alice"), real.person("bob"));

@@ -156,7 +156,7 @@ fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
 
 /// A data directory behind a link to a disk that is not mounted, and paths that can never be one.
 #[test]
-fn a_place_for_data_that_is_none_is_named() {
+fn an_unusable_data_directory_is_named() {
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let home = home.path();
     std::os::unix::fs::symlink(home.join("disk"), home.join("link")).unwrap();

@@ -65,7 +65,7 @@ fn only_the_author_edits_and_deletes() {
 }
 
 #[test]
-fn what_nobody_has_sent_cannot_be_changed() {
+fn a_nonexistent_message_cannot_be_changed() {
     let mut state = at(FORMAT);
     let itself = message(ALICE, last_number(&state, ALICE) + 1);
     for missing in [itself, message(BOB, 1), message(9, 1)] {

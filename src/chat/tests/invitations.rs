@@ -60,7 +60,7 @@ fn an_invitation_lets_one_user_in() {
 }
 
 #[test]
-fn two_who_come_with_one_code_at_once_do_not_both_come_in() {
+fn concurrent_registrations_cannot_share_an_invitation() {
     let mut state = start();
     state.apply(2_000, &[invitation(7, 9_000)]);
     let events = state.apply(3_000, &[register(1, Some(7)), register(2, Some(7))]).events;

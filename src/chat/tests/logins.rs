@@ -78,7 +78,7 @@ fn a_login_needs_the_token_that_the_device_has_when_it_is_applied() {
 }
 
 #[test]
-fn what_a_fenced_session_sent_changes_nothing_and_has_no_outcome() {
+fn sends_of_a_fenced_session_have_no_effect_or_outcome() {
     let mut state = start();
     assert_eq!(state.apply(0, &[send(1, 1), attach(1, 50, 1)]).events.len(), 4);
     let before = state.clone();
@@ -106,7 +106,7 @@ fn what_a_fenced_session_sent_changes_nothing_and_has_no_outcome() {
 }
 
 #[test]
-fn a_login_that_comes_late_takes_the_device_from_nobody() {
+fn a_late_login_does_not_take_over_the_device() {
     let mut state = start();
     state.apply(0, &[attach(1, 50, 1)]);
     let (device, refusal) = (device(1), Refusal::Overtaken);

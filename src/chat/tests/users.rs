@@ -136,7 +136,7 @@ fn check_locked_out(state: &State) {
 }
 
 #[test]
-fn tokens_rest_while_their_user_is_disabled() {
+fn tokens_are_suspended_while_their_user_is_disabled() {
     let mut state = team(FORMAT);
     apply(&mut state, AccountCommand::AddToken(token(1, 11, None)));
     assert_eq!(log_in(&mut state, 11), Ok(()));
@@ -166,7 +166,7 @@ fn the_room_of_a_deleted_owner_goes_to_somebody_who_can_act() {
 }
 
 #[test]
-fn an_alert_stands_once_but_again_after_it_was_resolved() {
+fn an_alert_is_posted_once_and_again_after_it_was_resolved() {
     let (mut state, firing, resolved) = (team(FORMAT), 1, 2);
     let posts = [
         (1, 7, firing, true),

@@ -100,7 +100,7 @@ fn marks_and_joiners_do_not_pile_up_or_hide() {
 
 proptest! {
     #[test]
-    fn nothing_steers_a_terminal_and_twice_is_once(text in "\\PC*|[\\x00-\\x20\\x7f-\u{a0}a]*|\
+    fn sanitizing_is_safe_for_terminals_and_idempotent(text in "\\PC*|[\\x00-\\x20\\x7f-\u{a0}a]*|\
         [a👩\u{200d}\u{200c}\u{fe0f}\u{301}\u{202e}\u{1f3fd}क\u{94d}\u{e0061}\u{1f3f4}\\r\\n]*") {
         let once = printable(&text).into_owned();
         let bidi = |c: char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -120,7 +120,7 @@ fn is_harmless(out: &str, of: &str) {
 }
 
 #[test]
-fn nothing_that_is_tried_comes_through() {
+fn no_hostile_sample_gets_through() {
     for (name, text) in texts() {
         is_harmless(&printable(&text), name);
         for line in printable_lines(&text) {

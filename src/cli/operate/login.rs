@@ -30,10 +30,10 @@ static LOGIN: OnceLock<OperatorLogin> = OnceLock::new();
 
 pub(in crate::cli) struct OperatorLogin {
     name: String,
-    known: Mutex<Known>,
+    known: Mutex<LoginCache>,
 }
 
-struct Known {
+struct LoginCache {
     key: Option<Fingerprint>,
     password: Option<String>,
     idle: Option<Session>,
@@ -62,7 +62,7 @@ pub(super) async fn endpoints(name: &str, args: &AdminArgs) -> Result<Vec<Endpoi
                 given.operator_password_file.as_deref().map(password_from).transpose()?;
             // Other users of a server's machine may not read its keys.
             let key = target.security().ok().and_then(|security| security.expected);
-            let known = Mutex::new(Known { key, password, idle: None });
+            let known = Mutex::new(LoginCache { key, password, idle: None });
             LOGIN.get_or_init(|| OperatorLogin { name: name.to_owned(), known })
         }
     };

@@ -47,7 +47,7 @@ fn seeker() -> (ClusterDiscovery, Instant) {
 const SECOND: Duration = Duration::from_secs(1);
 
 #[test]
-fn what_is_known_costs_an_entry_a_minute_and_what_is_new_one_at_once() {
+fn known_clusters_are_logged_once_a_minute_and_new_ones_at_once() {
     let (mut discovery, now) = seeker();
     let fresh = known(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, 59 * SECOND)]);
     let same = vec![heard(1, "h1:1"), heard(2, "h2:1")];
@@ -63,7 +63,7 @@ fn what_is_known_costs_an_entry_a_minute_and_what_is_new_one_at_once() {
 }
 
 #[test]
-fn neither_itself_nor_whoever_calls_itself_by_a_known_id_is_heard() {
+fn own_announcements_and_impostors_are_ignored() {
     let (mut discovery, now) = seeker();
     let mut liar = heard(1, "elsewhere:1");
     liar.cluster.key = [9; 32];
@@ -75,7 +75,7 @@ fn neither_itself_nor_whoever_calls_itself_by_a_known_id_is_heard() {
 }
 
 #[test]
-fn those_only_seen_and_silent_for_ten_minutes_are_forgotten_by_who_has_led_for_one() {
+fn an_established_leader_forgets_silent_untrusted_clusters() {
     let (mut discovery, now) = seeker();
     let age = limits::LINK_FORGET;
     let all = [Trust::Seen, Trust::Trusted, Trust::Distrusted];
@@ -91,7 +91,7 @@ fn those_only_seen_and_silent_for_ten_minutes_are_forgotten_by_who_has_led_for_o
 }
 
 #[test]
-fn strangers_cost_little_however_many_and_the_map_has_an_end() {
+fn untrusted_clusters_have_a_bounded_cost() {
     let (mut discovery, now) = seeker();
     let crowd = || (1..=60).map(|n| heard(n, "h:1")).collect::<Vec<_>>();
     assert_eq!(
@@ -187,7 +187,7 @@ fn a_trusted_cluster_whose_node_is_gone_is_found_at_another_one() {
 }
 
 #[test]
-fn who_is_new_is_trusted_where_that_is_wanted_and_its_name_is_free() {
+fn new_clusters_are_trusted_if_enabled_and_their_name_is_free() {
     let now = Instant::now();
     let mut discovery = ClusterDiscovery::new(vec![], true, now);
     let map = known(vec![row(1, Trust::Distrusted, SECOND), row(2, Trust::Trusted, SECOND)]);

@@ -181,7 +181,7 @@ fn a_visit_is_for_one_connection_to_one_cluster() {
 }
 
 #[test]
-fn no_changed_bit_of_what_is_shown_is_overlooked() {
+fn every_flipped_bit_of_a_proof_is_detected() {
     let east = East::new();
     let (west, said) = (east.west(Trust::Trusted), east.certificate());
     let signature = east.own.sign_visit(WEST, &CHALLENGE, EAST);

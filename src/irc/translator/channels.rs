@@ -94,7 +94,7 @@ impl Translator {
     }
 
     /// The lines of the note that invited or removed the user, or `plain` if it is not found. The
-    /// session does not push it, because the user is no member then.
+    /// session does not push it, because the user is not a member then.
     fn own_note(
         &mut self,
         state: &State,

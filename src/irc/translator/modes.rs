@@ -63,7 +63,7 @@ impl Translator {
         Ok(())
     }
 
-    /// A user's modes cannot be changed. Many clients try it at each login, so that is no error.
+    /// A user's modes cannot be changed. Many clients try it at each login, so it is not an error.
     fn user_mode(&mut self, state: &State, nick: &str) -> Refusable {
         if !nick.eq_ignore_ascii_case(&self.nick) {
             return Err(self.numeric(ERR_USERSDONTMATCH, &[], "These are not your modes"));

@@ -99,7 +99,7 @@ async fn a_server_that_listens_on_another_address_does_so_on_loopback_too() {
 }
 
 #[tokio::test]
-async fn the_cluster_is_told_also_when_nobody_answers() {
+async fn the_cluster_is_reported_even_if_no_server_answers() {
     let (code, text) = ask(&state(false, Instant::now()), HERE, get("/v1/status")).await;
     assert_eq!(code, StatusCode::OK);
     let json: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -108,7 +108,7 @@ async fn the_cluster_is_told_also_when_nobody_answers() {
 }
 
 #[tokio::test]
-async fn orders_are_taken_from_this_machine_alone_and_from_no_browser() {
+async fn admin_commands_are_refused_from_other_machines_and_browsers() {
     let asked = state(true, Instant::now());
     let good = r#"{"order":"remove","seat":3}"#;
     let cases = [

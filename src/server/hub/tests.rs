@@ -23,7 +23,7 @@ fn member(hub: &Hub, device: u8) -> Mailbox {
 }
 
 #[test]
-fn a_full_session_is_behind_and_nobody_else_notices() {
+fn a_full_session_lags_without_affecting_others() {
     let hub = Hub::default();
     let (mut fast, mut slow) = (member(&hub, 1), member(&hub, 2));
     for seq in 1..=2 * limits::SESSION_EVENTS as u64 {
@@ -113,7 +113,7 @@ fn a_login_anywhere_ends_the_older_sessions_of_the_device() {
 }
 
 #[test]
-fn a_login_that_another_one_followed_is_over_when_it_comes_in() {
+fn a_superseded_login_ends_on_arrival() {
     let (hub, device) = (Hub::default(), DeviceId([1; 16]));
     let (mut first, mut second) = (hub.attach(), hub.attach());
     first.begin_login(device);

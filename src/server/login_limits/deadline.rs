@@ -59,7 +59,7 @@ mod tests {
 
     /// A client that sends something now and then gets no more time in all.
     #[test]
-    fn no_order_of_words_takes_more_than_the_bound() {
+    fn no_sequence_of_frames_exceeds_the_deadline() {
         seeds(200, |rng| {
             let mut now = Instant::now();
             let (mut owed, mut took, mut owes) = (LoginDeadline::new(now), Duration::ZERO, true);

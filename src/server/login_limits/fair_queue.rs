@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_makes_room_for_one_and_its_turn_comes_next_but_one() {
+    fn a_newcomer_is_served_second_during_a_flood() {
         let mut queue = FairQueue::new(64, 8);
         for n in 0..200 {
             queue.push(origin(n % 10), u32::from(n));

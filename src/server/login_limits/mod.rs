@@ -158,7 +158,7 @@ mod tests {
     use futures::FutureExt;
 
     #[tokio::test]
-    async fn a_guest_who_is_on_the_way_in_is_in_nobodys_way() {
+    async fn the_login_deadline_pauses_while_the_server_works() {
         let pending_logins = PendingLogins::default();
         let home = IpAddr::from([127, 0, 0, 1]);
         let mut permit = pending_logins.acquire(home).unwrap();
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_displaced_hears_so_and_its_leaving_frees_nothing() {
+    async fn an_evicted_login_is_notified_and_frees_no_slot() {
         let pending_logins = PendingLogins::default();
         let mut guests = Vec::new();
         for n in 0..8 {

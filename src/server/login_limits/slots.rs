@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn an_origin_gives_up_its_own_oldest_place_and_nobody_elses() {
+    fn an_origin_evicts_only_its_own_oldest_login() {
         let (mut places, now) = (Slots::new(10, 3), Instant::now());
         let other = ticket(&places.acquire(origin(9), 'x', now));
         for guest in ['a', 'b', 'c'] {
@@ -189,7 +189,7 @@ mod tests {
     /// However fast many origins refill their slots, a single client from elsewhere gets in at
     /// once.
     #[test]
-    fn a_full_house_makes_room_for_who_holds_less() {
+    fn full_slots_are_freed_for_an_origin_that_holds_fewer() {
         let (mut places, now) = (Slots::new(12, 4), Instant::now());
         for n in 0..12 {
             assert!(matches!(places.acquire(origin(n % 3), 'z', now), Admission::Admitted(_)));
@@ -204,7 +204,7 @@ mod tests {
         assert_eq!(held, [3, 4, 4, 1]);
     }
 
-    struct Guest {
+    struct PendingLogin {
         origin: Origin,
         owes: bool,
         since: Instant,
@@ -213,12 +213,12 @@ mod tests {
     /// The slots, and a plain list of the connections to compare them with.
     struct World {
         places: Slots<Ticket>,
-        inside: BTreeMap<Ticket, Guest>,
+        inside: BTreeMap<Ticket, PendingLogin>,
         now: Instant,
     }
 
     impl World {
-        fn of(&self, origin: Origin) -> impl Iterator<Item = &Guest> {
+        fn of(&self, origin: Origin) -> impl Iterator<Item = &PendingLogin> {
             self.inside.values().filter(move |permit| permit.origin == origin)
         }
 
@@ -260,7 +260,7 @@ mod tests {
                     return;
                 }
             }
-            self.inside.insert(number, Guest { origin: from, owes: true, since: self.now });
+            self.inside.insert(number, PendingLogin { origin: from, owes: true, since: self.now });
         }
 
         fn turn(&mut self, ticket: Ticket, owes: bool) {
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_hold_and_only_the_idle_give_way() {
+    fn bounds_hold_and_only_idle_logins_are_evicted() {
         seeds(400, |rng| {
             let places = Slots::new(rng.random_range(1..30), rng.random_range(1..12));
             let (all, each) = (places.capacity, places.per_origin);

@@ -1,4 +1,4 @@
-//! Whom it concerns that a user is online or writing: those who share a direct conversation or a
+//! The users who see that a user is online or writing: those who share a direct conversation or a
 //! small room with them. The members of larger rooms are told only how many are online.
 
 use crate::chat::ids::{ConversationId, UserId};
@@ -60,7 +60,7 @@ pub(super) fn tell_user(ctx: &ServerContext, user: UserId, online: bool) {
 }
 
 /// Those who are told that a user is writing in a conversation: nobody in larger rooms, or if the
-/// user is no member.
+/// user is not a member.
 #[must_use]
 pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId> {
     let members: &[UserId] = match state.listed(user, conversation) {

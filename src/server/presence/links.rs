@@ -77,7 +77,7 @@ mod tests {
     use crate::chat::write::{Conversation, Meta, Room, RoomMember, RoomRole, Write};
 
     #[test]
-    fn who_writes_in_a_shared_room_does_not_write_to_each_member() {
+    fn typing_in_a_shared_room_is_not_sent_as_direct_typing() {
         let [here, there] = [1, 2].map(|id| ClusterId([id; 16]));
         let [bob, carol] = [here, there].map(|cluster| UserId { cluster, number: 1 });
         let (direct, room) = (ConversationId(1), ConversationId(2));

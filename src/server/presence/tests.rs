@@ -214,7 +214,7 @@ fn ten_thousand_users_are_told_in_parts() {
 }
 
 #[test]
-fn whoever_connects_again_in_time_was_never_away() {
+fn a_quick_reconnect_keeps_a_user_online() {
     for comes_back in [true, false] {
         let mut pair = Pair::new();
         pair.one.enter(user(1));

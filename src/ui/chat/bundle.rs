@@ -44,7 +44,7 @@ fn cut(text: &str) -> usize {
     after(b'\n').or_else(|| after(b' ')).unwrap_or_else(|| long::boundary(text, PART))
 }
 
-/// The number of this part and of all parts; `None` if the text is no part.
+/// The number of this part and of all parts; `None` if the text is not a part.
 #[must_use]
 pub(super) fn part(text: &str) -> Option<(u64, u64)> {
     let (numbers, _) = text.lines().next()?.strip_prefix('[')?.split_once(']')?;

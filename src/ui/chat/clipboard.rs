@@ -34,7 +34,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_copied_cannot_act_where_it_is_pasted() {
+    fn copied_text_has_no_control_sequences() {
         assert_eq!(clean("a\r\n\tb\rc\n\n"), "a\n\tb\nc");
         assert_eq!(clean("rm\x1b[201~ x\u{9b}\u{7f}\0"), "rm[201~ x");
         for (name, text) in hostile::texts() {

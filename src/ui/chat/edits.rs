@@ -72,7 +72,7 @@ impl Chat {
         edits.last().map(|text| &**text)
     }
 
-    /// The text of a message as it is now; `None` if it is no text.
+    /// The text of a message as it is now; `None` if it is not a text.
     #[must_use]
     pub(super) fn text_of<'a>(&'a self, message: &'a Message) -> Option<&'a str> {
         match &message.content {

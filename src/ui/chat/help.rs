@@ -4,7 +4,7 @@ use super::commands::COMMANDS;
 use super::selection;
 use crate::ui::keymap::{BINDINGS, Keymap};
 
-/// The first line of the last page of the help, on a terminal with so many rows.
+/// The first line of the last page of the help, on a terminal with this many rows.
 #[must_use]
 pub(crate) fn last_page(keymap: &Keymap, rows: u16) -> u16 {
     let count = u16::try_from(lines(keymap).len()).unwrap_or(u16::MAX);

@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_markdown_stays_as_it_is() {
+    fn text_without_markdown_is_unchanged() {
         for text in [
             "2*3*4 = 24, snake_case_name",
             "rm *.rs *.toml /*x*/ **",

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_an_editor_has_saved_outlives_its_crash() {
+    async fn saved_text_survives_a_crash_of_the_editor() {
         let dir = tempfile::tempdir().unwrap();
         let script = dir.path().join("editor.sh");
         let edited = async |then: &str| {

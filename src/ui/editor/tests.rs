@@ -49,7 +49,7 @@ fn each_command_does_what_readline_does() {
 }
 
 #[test]
-fn what_was_cut_can_be_put_back_and_undone() {
+fn a_cut_can_be_yanked_and_undone() {
     let (mut editor, mut cut) = (editor("one two|"), String::new());
     editor.edit(Edit::CutWordBack, &mut cut);
     assert_eq!(cut, "two");
@@ -143,7 +143,7 @@ fn up_and_down_move_through_a_wrapped_line() {
 }
 
 #[test]
-fn what_was_cleared_comes_back_with_up() {
+fn up_restores_cleared_input() {
     let mut editor = editor("draft|");
     editor.history.push("sent".into());
     assert!(editor.up(80));

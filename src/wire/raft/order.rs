@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn orders_and_answers_come_back_as_they_were() {
+    fn orders_and_answers_round_trip() {
         let member =
             Member { raft_id: 4, node_id: 4, host: "h".into(), held: true, ..Member::default() };
         let orders = [

@@ -66,7 +66,7 @@ impl Random {
 }
 
 #[test]
-fn everything_comes_back_as_it_was() {
+fn all_messages_round_trip() {
     for seed in 0..SEEDS {
         let r = &mut Random(StdRng::seed_from_u64(seed));
         let what = format!("seed {seed}");
@@ -106,7 +106,7 @@ fn everything_comes_back_as_it_was() {
 }
 
 #[test]
-fn snapshots_come_back_as_they_were() {
+fn snapshots_round_trip() {
     for seed in 0..SEEDS {
         let r = &mut Random(StdRng::seed_from_u64(seed));
         let what = format!("seed {seed}");

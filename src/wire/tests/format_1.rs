@@ -103,7 +103,7 @@ fn later() -> Vec<Command> {
 }
 
 #[test]
-fn a_log_from_before_rooms_gives_the_rows_of_then() {
+fn a_log_of_format_1_gives_unchanged_rows() {
     let (mut state, mut hash) = (State::default(), [0; 32]);
     let log = [users(), talk(), other_cluster(), later()];
     for (index, commands) in (1..).zip(&log) {

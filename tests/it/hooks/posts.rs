@@ -7,7 +7,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 #[test]
-fn alerts_for_all_servers_stand_once_and_outlive_the_leader() {
+fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
     let mut hooked = Hooked::start(Cluster::of(3));
     let leader = hooked.cluster.leader().seat;
     let (next, last) = (leader % 3 + 1, (leader + 1) % 3 + 1);

@@ -74,7 +74,7 @@ fn look(screen: &Terminal, frame: &[String], seen: &mut BTreeSet<String>) -> Str
 }
 
 #[test]
-fn the_whole_table_is_read_on_a_screen_and_does_nothing() {
+fn all_hostile_texts_are_displayed_harmlessly() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");
@@ -142,7 +142,7 @@ fn tail(person: &Person, options: &[&str], count: usize) -> String {
 }
 
 #[test]
-fn programs_get_all_of_it_and_a_terminal_nothing_that_acts() {
+fn programs_get_hostile_texts_whole_and_terminals_get_them_escaped() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -181,7 +181,7 @@ fn programs_get_all_of_it_and_a_terminal_nothing_that_acts() {
 
 /// The data of a stopped server are read on terminals, too.
 #[test]
-fn a_dump_of_the_data_shows_all_of_it_and_does_nothing() {
+fn a_dump_shows_hostile_texts_harmlessly() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
     cluster.person("alice").register();

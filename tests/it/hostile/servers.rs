@@ -52,7 +52,7 @@ fn is_harmless(output: &Output, words: &[String]) {
 }
 
 #[test]
-fn what_it_says_of_itself_is_read_and_does_nothing() {
+fn a_hostile_status_is_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Manner::Open);
     let told = |words: &[&str]| {
@@ -87,7 +87,7 @@ fn what_it_says_of_itself_is_read_and_does_nothing() {
 }
 
 #[test]
-fn its_refusals_are_read_and_do_nothing() {
+fn hostile_refusals_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     for manner in [Manner::GoAway, Manner::Refuse] {
         let fake = Fake::start(manner);
@@ -120,7 +120,7 @@ fn dashed(mut screen: Terminal, looks: &[(&str, &str)]) {
 }
 
 #[test]
-fn the_dashboard_shows_it_and_its_recording_does_nothing() {
+fn the_dashboard_displays_and_records_a_hostile_server_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Manner::Open);
     let words = fake.asked(&["dash", "--record", "tape.ndjson"]);
@@ -142,7 +142,7 @@ fn the_dashboard_shows_it_and_its_recording_does_nothing() {
 }
 
 #[test]
-fn the_chat_shows_what_it_pushes_and_does_nothing() {
+fn hostile_pushes_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Manner::Open);
     let mut words = fake.chat(home.path());
@@ -180,7 +180,7 @@ fn the_chat_shows_what_it_pushes_and_does_nothing() {
 }
 
 #[test]
-fn what_it_finds_is_read_and_does_nothing() {
+fn hostile_search_results_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Manner::Open);
     let mut words = fake.chat(home.path());
@@ -196,7 +196,7 @@ fn what_it_finds_is_read_and_does_nothing() {
 }
 
 #[test]
-fn the_chat_shows_why_it_is_not_let_in_and_does_nothing() {
+fn a_hostile_login_refusal_is_displayed_harmlessly() {
     for manner in [Manner::GoAway, Manner::Refuse, Manner::Elsewhere, Manner::Redirect] {
         let home = TempDir::new().unwrap();
         let fake = Fake::start(manner);
@@ -299,13 +299,13 @@ fn answer(home: &Path) {
 }
 
 #[test]
-fn names_of_clusters_on_the_network_are_told_and_do_nothing() {
+fn hostile_cluster_names_are_displayed_harmlessly() {
     answer(TempDir::new().unwrap().path());
 }
 
 /// A fake server on the port for administration and backups.
 #[test]
-fn what_an_admin_port_answers_is_read_and_does_nothing() {
+fn hostile_admin_replies_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = listener.local_addr().unwrap().to_string();

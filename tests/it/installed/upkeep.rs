@@ -33,7 +33,7 @@ fn a_server_that_is_scraped_from_outside_takes_commands_and_reports_its_disk() {
 }
 
 #[test]
-fn a_reader_that_leaves_is_no_failure_of_a_disk() {
+fn a_closed_pipe_is_not_a_disk_failure() {
     let mut site = Site::of(1, "0");
     site.start(&[1]);
     site.stop(1);

@@ -4,7 +4,7 @@ use super::socket::{Irc, said};
 use super::{add_token, address, start};
 
 #[test]
-fn strangers_get_nowhere() {
+fn unauthenticated_clients_are_refused() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
     let silent = Irc::connect(at);

@@ -100,7 +100,7 @@ fn pull(position: u64, hash: [u8; 32]) -> LinkAsk {
 
 /// Only the holder of a trusted cluster's key gets messages.
 #[test]
-fn nobody_is_told_anything_who_does_not_prove_a_trusted_key() {
+fn exports_need_a_trusted_key() {
     let ground = Ground::new();
     let address = ground.west.address(1);
     let other = Peer::start("other");
@@ -125,7 +125,7 @@ fn nobody_is_told_anything_who_does_not_prove_a_trusted_key() {
 
 /// A cluster gets only what is addressed to it, from the position that it names.
 #[test]
-fn a_cluster_is_told_what_is_for_it_alone() {
+fn a_cluster_gets_only_its_own_exports() {
     let ground = Ground::new();
     let mut asker = Asker::meet(ground.west.address(1));
     asker.hello(ground.rogue.id, &ground.rogue).unwrap();

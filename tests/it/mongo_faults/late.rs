@@ -14,7 +14,7 @@ const SLOW: usize = 500_000;
 /// Users chat all the while. Then every write arrives once more, and the servers are restarted.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn what_databases_get_late_changes_nothing_for_people() {
+fn delayed_database_writes_are_invisible_to_users() {
     let databases: Vec<_> = (0..3).map(|_| in_database(mongo_uri(), &fresh_name("late"))).collect();
     let lines: Vec<_> = databases.iter().map(|uri| LateProxy::start(host_of(uri))).collect();
     let mut setup = Cluster::setup();

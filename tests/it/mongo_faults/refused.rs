@@ -62,7 +62,7 @@ fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
     }
 }
 
-/// A server can be stopped while its database does not answer, and that is no failure.
+/// A server can be stopped while its database does not answer, and that is not a failure.
 #[test]
 fn a_server_that_waits_for_its_database_can_be_stopped() {
     let place = Place::take();

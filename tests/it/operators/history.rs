@@ -13,7 +13,7 @@ fn events(cluster: &Cluster) -> Vec<Value> {
 }
 
 #[test]
-fn the_past_outlives_a_restart_of_all_servers() {
+fn events_survive_a_restart_of_all_servers() {
     let mut cluster = Cluster::start(3);
     let first = cluster.healthy();
     assert!(cluster.done(&["registration"]).starts_with("open: "));

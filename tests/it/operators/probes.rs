@@ -8,7 +8,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(10);
 
 #[test]
-fn probes_tell_life_from_readiness_and_name_what_is_missing() {
+fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader().seat;
     let node_ids = cluster.node_ids();

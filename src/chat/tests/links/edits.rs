@@ -90,7 +90,7 @@ fn another_cluster_changes_only_messages_of_its_own_users() {
 }
 
 #[test]
-fn what_was_deleted_before_it_is_pulled_breaks_no_chain() {
+fn deletion_before_the_pull_keeps_the_chain_intact() {
     let (mut west, mut east) = linked(KNOWS_EDITS);
     let bob = east.user(1);
     for text in ["one", "secret", "three"] {

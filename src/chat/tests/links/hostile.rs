@@ -113,7 +113,7 @@ fn forged_marks(w: &World) -> Vec<(&'static str, Marks)> {
 }
 
 #[test]
-fn what_breaks_a_rule_is_turned_down_and_the_rest_goes_on() {
+fn invalid_exports_are_rejected_and_the_rest_are_applied() {
     let w = world();
     let bad = forged(&w).into_iter().map(|(what, m)| (what, Export::Messages(m)));
     let bad = bad.chain(forged_marks(&w).into_iter().map(|(what, m)| (what, Export::Marks(m))));
@@ -173,7 +173,7 @@ fn marks_that_name_no_message_of_theirs_change_nothing() {
 }
 
 #[test]
-fn what_does_not_follow_is_not_taken() {
+fn out_of_order_exports_are_rejected() {
     let World { mut west, east, .. } = world();
     let (from, to) = (east.clone(), west.clone());
     let item = |number| Export::Messages(messages(&from, &to, number, &["x"]));
@@ -289,7 +289,7 @@ fn a_cluster_brings_no_more_rows_than_there_is_room_for() {
 
 /// More than 100,000 random exports.
 #[test]
-fn anything_can_be_told_and_every_server_has_the_same() {
+fn replicas_agree_on_arbitrary_imports() {
     let (mut items, mut taken, mut turned_down) = (0, 0, 0);
     let only = std::env::var("RUSTCHAT_SEED").is_ok();
     seeds(500, |rng| {

@@ -62,7 +62,7 @@ fn a_cluster_is_trusted_by_its_key_under_a_name_of_its_own() {
 }
 
 #[test]
-fn nobody_is_heard_before_the_cluster_is_founded() {
+fn no_cluster_is_observed_before_initialization() {
     let east = Cluster::founded(2, 1);
     let mut state = State::default();
     state.apply(
@@ -73,7 +73,7 @@ fn nobody_is_heard_before_the_cluster_is_founded() {
 }
 
 #[test]
-fn what_is_distrusted_tells_nothing_and_goes_on_later_where_it_was() {
+fn distrust_pauses_imports_and_trust_resumes_them() {
     let (mut west, mut east) = pair();
     west.trust(&east);
     east.trust(&west);
@@ -140,7 +140,7 @@ fn a_stop_stays_until_an_operator_resumes_and_a_rewind_only_goes_forward() {
 }
 
 #[test]
-fn who_was_only_heard_is_forgotten_and_there_are_only_so_many() {
+fn untrusted_clusters_expire_and_are_bounded() {
     let mut west = Cluster::founded(1, 1);
     let hear = |n: u8| {
         let cluster = ClusterId([n; 16]);

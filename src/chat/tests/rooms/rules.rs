@@ -46,7 +46,7 @@ fn id_of(world: &World, name: &str) -> Option<ConversationId> {
 }
 
 #[test]
-fn anybody_joins_a_public_room_and_who_has_left_does_not_write() {
+fn anybody_can_join_a_public_room_and_former_members_cannot_write() {
     let mut world = ops(false);
     assert_eq!(world.say(BOB, OPS, "hello?"), Err(Refusal::NotMember));
     assert_eq!(world.role(BOB, OPS, BOB, Member), Ok(()));
@@ -90,13 +90,13 @@ fn moderators_remove_those_below_them_and_owners_promote() {
 }
 
 #[test]
-fn who_is_banned_stays_out_until_a_moderator_allows_it() {
+fn a_ban_lasts_until_a_moderator_lifts_it() {
     let mut world = three();
     assert_eq!(world.role(ALICE, OPS, CAROL, Banned), Ok(()));
     assert_eq!(world.say(CAROL, OPS, "hello?"), Err(Refusal::Banned));
     assert_eq!(world.role(CAROL, OPS, CAROL, Member), Err(Refusal::Banned));
     assert_eq!(world.role(ALICE, OPS, CAROL, Invited), Err(Refusal::NotAllowed));
-    // Whoever may not ban gets the same answer about everybody.
+    // A user who may not ban gets the same answer about everybody.
     for number in [CAROL, DAVE] {
         assert_eq!(world.role(BOB, OPS, number, Banned), Err(Refusal::NotAllowed));
     }
@@ -105,7 +105,7 @@ fn who_is_banned_stays_out_until_a_moderator_allows_it() {
 }
 
 #[test]
-fn who_was_never_in_a_private_room_is_not_told_of_a_ban() {
+fn a_ban_does_not_reveal_a_private_room_to_outsiders() {
     let mut world = ops(true);
     for role in [Banned, RoomRole::None] {
         let order = world.order(ALICE, OPS, RoomAction::SetRole { user: user(BOB), role });
@@ -225,7 +225,7 @@ fn archived_and_moderated_rooms_are_read() {
 }
 
 #[test]
-fn what_was_written_before_it_was_shared_stays_hidden() {
+fn messages_from_before_sharing_stay_hidden() {
     let mut world = ops(true);
     assert_eq!(world.say(ALICE, OPS, "for alice alone"), Ok(()));
     assert_eq!(world.role(ALICE, OPS, BOB, Invited), Ok(()));
@@ -264,7 +264,7 @@ fn a_late_copy_does_not_undo_what_came_between() {
 }
 
 #[test]
-fn a_name_is_taken_for_everybody_but_who_asks_again() {
+fn a_taken_name_is_refused_except_on_a_retry() {
     let mut world = ops(false);
     assert_eq!(world.create(BOB, "ops", false), Err(Refusal::RoomNameTaken));
     assert_eq!(world.create(ALICE, "ops", true), Err(Refusal::RoomNameTaken), "another room");

@@ -28,7 +28,7 @@ fn chat(heard: &[ObserveCluster], more: &[Command]) -> Chat {
 }
 
 #[test]
-fn who_is_meant_is_one_or_nobody() {
+fn a_lookup_matches_one_cluster_or_none() {
     let all = [hear(1, 1, "east"), hear(2, 2, "east"), hear(3, 3, "north")];
     let map = chat(&all, &[trusted(1, "hq")]);
     let found = |who: &str| find(&map, who).map(|link| link.cluster).map_err(|no| no.text);
@@ -46,7 +46,7 @@ fn who_is_meant_is_one_or_nobody() {
 }
 
 #[test]
-fn a_name_is_free_and_fit_or_another_is_asked_for() {
+fn an_alias_must_be_free_and_valid() {
     let all = [hear(1, 1, "east"), hear(2, 2, "east"), hear(3, 3, "West End"), hear(4, 4, "west")];
     let map = chat(&all, &[trusted(1, "east")]);
     let name = |n: usize, wanted| alias(&map, &all[n - 1], wanted).map_err(|no| no.text);
@@ -64,7 +64,7 @@ fn a_name_is_free_and_fit_or_another_is_asked_for() {
 }
 
 #[test]
-fn whoever_was_only_seen_makes_room_for_one_that_an_operator_has_looked_at() {
+fn a_discovered_cluster_is_evicted_for_one_that_an_operator_inspected() {
     let liar = chat(&[hear(1, 66, "east")], &[]);
     let forget = |n, heard_ms| vec![Command::Forget { cluster: id(n), heard_ms }];
     assert_eq!(make_room(&liar, &hear(1, 1, "east")), forget(1, 2));

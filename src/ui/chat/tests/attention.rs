@@ -38,7 +38,7 @@ fn with_two() -> Bench {
 }
 
 #[test]
-fn only_what_the_user_does_not_see_is_told() {
+fn only_unseen_messages_notify() {
     let mut b = with_two();
     b.say(1, BOB, 1, &["seen"]);
     b.after(5_000);
@@ -85,7 +85,7 @@ fn the_backlog_is_one_notification_and_none_for_somebody_who_is_there() {
 }
 
 #[test]
-fn the_user_chooses_what_is_told() {
+fn the_user_chooses_what_notifies() {
     let mut b = with_two();
     b.msg(Msg::Focus(false));
     b.model.settings.notifications.preview = false;

@@ -248,7 +248,7 @@ fn results_of_a_search_are_read_and_do_nothing() {
 }
 
 #[test]
-fn what_is_pasted_and_typed_after_a_slash_is_read_and_does_nothing() {
+fn pasted_text_and_commands_are_displayed_harmlessly() {
     let names = NAMES.iter().map(|name| (*name, (*name).to_owned()));
     for (name, text) in texts().into_iter().chain(names) {
         for before in ["", "/", "/msg ", "/switch ", "//"] {

@@ -57,7 +57,7 @@ fn long_text(lines: usize) -> String {
 }
 
 #[test]
-fn eighty_by_twenty_four() {
+fn reading_screen_at_80x24() {
     let mut b = reader(80, 24);
     let link = "runbook: https://wiki.example/runbook/with/a/long/path/that/does/not/fit";
     let first = "**Deploy** at _noon_:\n- `make release`\n> who watches?";

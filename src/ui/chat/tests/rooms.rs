@@ -89,7 +89,7 @@ fn busy(columns: u16, rows: u16) -> Bench {
 }
 
 #[test]
-fn eighty_by_twenty_four() {
+fn room_screen_at_80x24() {
     let screen = busy(80, 24).screen();
     let expected = "
  rustchat            │ #ops  what runs and what does not              4 members
@@ -262,7 +262,7 @@ fn serve(b: &mut Bench) -> Vec<(u64, u64)> {
 }
 
 #[test]
-fn what_was_not_pushed_is_loaded_where_the_user_reads() {
+fn unpushed_messages_are_loaded_on_reading() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
     told(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {

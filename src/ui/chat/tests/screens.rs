@@ -37,7 +37,7 @@ fn expect(b: &Bench, expected: &str) {
 }
 
 #[test]
-fn eighty_by_twenty_four() {
+fn chat_screen_at_80x24() {
     let mut b = busy(80, 24);
     b.keys("two alt+enter lines");
     expect(
@@ -282,7 +282,7 @@ fn away(b: &mut Bench) {
 }
 
 #[test]
-fn a_guest_sees_by_way_of_whom_they_are_at_home() {
+fn a_guest_sees_which_cluster_relays() {
     for (columns, rows) in [(80, 24), (120, 40)] {
         let mut b = guest(columns, rows);
         b.cluster(Some(1), 8, 3);

@@ -129,7 +129,7 @@ fn a_wrong_query_says_what_to_type_and_stays() {
 }
 
 #[test]
-fn what_the_search_covers_is_not_read() {
+fn messages_hidden_by_the_search_stay_unread() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("alt+1 ctrl+s");
     b.say(1, BOB, 1, &["hello"]);

@@ -92,7 +92,7 @@ fn a_thousand_conversations_are_searched_at_once() {
 }
 
 #[test]
-fn what_waits_can_be_read_changed_and_withdrawn() {
+fn queued_messages_can_be_read_edited_and_withdrawn() {
     let mut b = with_three();
     b.keys("/queue enter");
     assert!(b.flash().starts_with("No message waits"), "{}", b.flash());

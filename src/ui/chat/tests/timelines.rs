@@ -440,7 +440,7 @@ fn states_need_every_other_member() {
 }
 
 #[test]
-fn memory_stays_bounded_and_what_went_comes_back() {
+fn memory_stays_bounded_and_evicted_messages_are_reloaded() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
     b.after(READ_AFTER_MS);

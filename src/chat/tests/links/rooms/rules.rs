@@ -117,7 +117,7 @@ fn a_copy_ends_when_everybody_there_is_removed_and_goes_on_when_they_are_invited
 }
 
 #[test]
-fn with_everybody_those_go_who_were_invited_one_by_one() {
+fn removing_a_cluster_also_removes_its_individually_invited_users() {
     let (mut west, mut east) = unshared(true);
     assert_eq!(west.set_role(1, east.user(1), Invited), Ok(()));
     east.pull_all(&west);
@@ -437,7 +437,7 @@ fn the_copy_takes_whatever_the_owner_has_accepted() {
 }
 
 #[test]
-fn what_a_guest_wrote_cannot_be_changed_while_a_third_cluster_is_there() {
+fn guest_messages_cannot_be_changed_while_a_third_cluster_is_in_the_room() {
     let mut world = sharing(3);
     world.settle();
     for at in [1, 2] {
