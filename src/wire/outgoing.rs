@@ -75,7 +75,7 @@ impl Buf for Outgoing {
     }
 
     fn advance(&mut self, mut count: usize) {
-        debug_assert!(count <= self.length, "more is taken than there is");
+        assert!(count <= self.length, "more is taken than there is");
         self.length = self.length.saturating_sub(count);
         if self.length == 0 {
             *self = Self::default();
