@@ -5,25 +5,37 @@ mod exports;
 mod retention;
 mod rooms;
 mod search;
+mod shards;
 
 use super::memory::Memory;
 #[cfg(feature = "mongodb")]
 use super::mongo::testing::Database;
 use super::record::{LogBounds, LogEntry, LogId, Row, Vote};
 use super::samples::{EAST, Sample, append, device, entry, receive, take, texts};
+use super::shards::filter_page;
 use super::{Store, embedded};
 use crate::chat::ids::ConversationId;
+use crate::chat::shards::Slots;
 use crate::chat::write::Write;
 #[cfg(feature = "mongodb")]
 use crate::support::late_proxy::LateProxy;
-use deletions::{a_snapshot_deletes_earlier_texts, deleted_texts_are_gone};
-use exports::{what_a_cluster_is_told_comes_back, what_a_cluster_is_told_comes_in_pages};
+use deletions::{
+    a_snapshot_clears_the_export_of_a_deleted_message, a_snapshot_deletes_earlier_texts,
+    deleted_texts_are_gone,
+};
+use exports::{exports_are_paged, exports_round_trip};
 use retention::{
-    a_cut_arrives_with_a_snapshot, edits_of_a_removed_message_can_be_deleted,
+    a_cut_arrives_with_a_snapshot, a_late_edit_does_not_depend_on_the_sweep,
+    a_snapshot_clears_the_export_of_a_removed_message, edits_of_a_removed_message_can_be_deleted,
     removed_messages_are_gone,
 };
 use rooms::rooms_come_back;
 use search::{edited_messages_are_found_by_their_last_texts, messages_are_found_by_their_words};
+use shards::{
+    a_history_with_gaps_is_read, a_part_equals_the_whole_while_slots_move,
+    copies_lose_what_was_deleted_since, copies_wait_for_their_entries_and_are_swept,
+    rows_on_a_border_and_common_rows_are_not_shed,
+};
 use std::sync::{Arc, mpsc};
 
 /// Where a store keeps its data across restarts.
@@ -130,13 +142,21 @@ over_every_store![
     messages_are_found_by_their_words,
     edited_messages_are_found_by_their_last_texts,
     rooms_come_back,
-    what_a_cluster_is_told_comes_in_pages,
-    what_a_cluster_is_told_comes_back,
+    exports_are_paged,
+    exports_round_trip,
     deleted_texts_are_gone,
     a_snapshot_deletes_earlier_texts,
     a_cut_arrives_with_a_snapshot,
     edits_of_a_removed_message_can_be_deleted,
     removed_messages_are_gone,
+    a_late_edit_does_not_depend_on_the_sweep,
+    a_snapshot_clears_the_export_of_a_removed_message,
+    a_snapshot_clears_the_export_of_a_deleted_message,
+    a_history_with_gaps_is_read,
+    copies_lose_what_was_deleted_since,
+    copies_wait_for_their_entries_and_are_swept,
+    rows_on_a_border_and_common_rows_are_not_shed,
+    a_part_equals_the_whole_while_slots_move,
     a_snapshot_makes_an_equal_store,
     a_snapshot_adds_to_history,
     a_snapshot_replaces_history,
@@ -369,6 +389,16 @@ async fn exported(store: &dyn Store, mut after: Option<(u64, ConversationId)>) -
         all.extend(rows);
     }
     all
+}
+
+/// Installs a snapshot with the history that the target lacks in these slots.
+async fn catch_up(source: &dyn Store, target: &dyn Store, sample: &Sample, kept: Slots) {
+    let after = target.checkpoint().applied.map(|id| (id.index, ConversationId(u64::MAX)));
+    let rows = filter_page(source, kept, true, exported(source, after).await).await.unwrap();
+    target.begin_import(false).await.unwrap();
+    target.import(rows).await.unwrap();
+    target.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
+    target.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
 }
 
 async fn same(one: &dyn Store, two: &dyn Store, sample: &Sample) {

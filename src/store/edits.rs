@@ -62,7 +62,7 @@ fn subject(run: &Run) -> MessageId {
 }
 
 /// A message with the text of its last edit. `found` is the message or one of its edits, and `seqs`
-/// are those of the edits. `None` if the message was deleted, or is no text.
+/// are those of the edits. `None` if the message was deleted, or is not a text.
 async fn last_text(
     store: &dyn Store,
     found: Run,

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_told_from_a_disk_that_fails() {
+    fn damage_is_distinguished_from_disk_failure() {
         let raw = |errno: rustix::io::Errno| io::Error::from_raw_os_error(errno.raw_os_error());
         use rustix::io::Errno;
         for errno in
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_owner_may_look_at_what_is_made_and_at_what_was_there() {
+    fn new_and_existing_files_are_private_to_the_owner() {
         let temp = tempfile::tempdir().unwrap();
         let dir = temp.path().join("rustchat/west/1");
         make_dir(&dir).unwrap();

@@ -3,7 +3,8 @@
 
 mod tests;
 
-use super::deletions::{self, Received};
+use super::deletions;
+use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Table, Vote};
 use super::tables::{self, Peek, Tables, Visit, visit_all};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
@@ -422,7 +423,15 @@ impl Store for Memory {
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        tables::edits(&*self.lock(), messages)
+        tables::changes(&*self.lock(), messages, tables::EDIT)
+    }
+
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+        tables::changes(&*self.lock(), messages, tables::DELETION)
+    }
+
+    async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
+        tables::exports_of(&*self.lock(), entries)
     }
 
     async fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
@@ -451,14 +460,13 @@ impl Store for Memory {
         let mut inner = self.writable()?;
         let (data, _) = inner.import.get_or_insert_default();
         put(&mut data.tables, rows);
-        put(&mut data.tables, deletions::edit_rows(&changes).chain(written).collect());
+        put(&mut data.tables, deletions::index_rows(&changes).chain(written).collect());
         Ok(())
     }
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
         let _rewriting = self.upkeep().install().await;
-        let received = self.received.take();
-        let (_, cleared) = deletions::carry_out(self, &received, Vec::new()).await?;
+        let cleared = self.received.finish(self, &state).await?;
         let mut inner = self.writable()?;
         put(&mut inner.data.tables, cleared.into_iter().map(|cleared| cleared.row).collect());
         match inner.import.take() {
@@ -481,6 +489,11 @@ impl Store for Memory {
 
     fn upkeep(&self) -> &Upkeep {
         &self.upkeep
+    }
+
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        put(&mut self.writable()?.data.tables, rows);
+        Ok(())
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {

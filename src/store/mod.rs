@@ -7,6 +7,7 @@ pub(crate) mod disk;
 mod edits;
 pub mod embedded;
 mod files;
+mod history_row;
 pub(crate) mod identity;
 mod location;
 #[cfg(feature = "mongodb")]
@@ -14,7 +15,9 @@ pub(crate) mod mongo;
 #[cfg(not(feature = "mongodb"))]
 #[path = "without_mongo.rs"]
 pub(crate) mod mongo;
+mod received;
 mod retention;
+pub(crate) mod shards;
 
 #[cfg(test)]
 mod conformance;
@@ -131,6 +134,11 @@ pub trait Store: Send + Sync + 'static {
     /// The checkpoint: how far the state has applied the log.
     fn checkpoint(&self) -> Checkpoint;
 
+    /// The entries up to this index are applied and survive a crash, in the state or the log.
+    fn durably_applied(&self) -> u64 {
+        self.checkpoint().applied.map_or(0, |id| id.index)
+    }
+
     /// Writes the rows of one or more entries, then the checkpoint. Idempotent, and atomic as seen
     /// through [`Store::checkpoint`]. Durable after the next [`Store::persist`] at the latest.
     ///
@@ -154,7 +162,8 @@ pub trait Store: Send + Sync + 'static {
 
     /// Returns the encoded history values (`Runs`) that contain seqs of `from..=to`, in order, each
     /// with its first seq, until `max_bytes` are reached (at least one value). Values are never
-    /// split: the first may begin before `from` and the last may end after `to`.
+    /// split: the first may begin before `from` and the last may end after `to`. Seqs that the
+    /// store does not hold are left out.
     async fn history(
         &self,
         conversation: ConversationId,
@@ -196,6 +205,12 @@ pub trait Store: Send + Sync + 'static {
     /// for rooms of other clusters.
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError>;
 
+    /// Finds the deletions of these messages, in any order. Fastest for consecutive messages.
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError>;
+
+    /// The rows of `Exports` that the log entries with these indexes wrote.
+    async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError>;
+
     /// The rolling hash after the entry at `index`, if it is still known.
     async fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError>;
 
@@ -224,12 +239,22 @@ pub trait Store: Send + Sync + 'static {
 
     fn upkeep(&self) -> &Upkeep;
 
-    /// Removes messages that a durable state has cut off. Idempotent.
+    /// Writes history of entries up to the checkpoint, with the rows of its indexes. Visible and
+    /// durable on return.
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError>;
+
+    /// Removes messages that a durable state has cut off or released. Idempotent.
     async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
 
     /// Gives the space of removed messages back, unless the backend does so by itself. May take
     /// as long as reading the whole history. Returns false if the disk is too full for it.
     async fn reclaim(&self) -> Result<bool, StoreError> {
+        Ok(true)
+    }
+
+    /// Like [`Store::reclaim`], but leaves no old version of a row in any file of this machine, and
+    /// lets a purge up to the present last entry delete every file that has entries now.
+    async fn scrub(&self) -> Result<bool, StoreError> {
         Ok(true)
     }
 

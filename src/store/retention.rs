@@ -2,19 +2,19 @@
 //! store may have any of them, or none. The state alone says which messages exist.
 
 use super::deletions::{self, Cleared};
+use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{Store, StoreError};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{KIND_EDIT, Run};
 use crate::chat::state::State;
-use crate::chat::write::SentIndex;
 use crate::wire::stored;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tokio::sync::{Mutex, MutexGuard, OwnedRwLockReadGuard, RwLock};
+use std::sync::{Arc, PoisonError};
+use tokio::sync::{Mutex, MutexGuard, OwnedRwLockReadGuard, RwLock, RwLockWriteGuard};
 
 /// Messages and bytes that are removed at a time: edits and deletions wait meanwhile.
 const STEP_MESSAGES: u64 = 1024;
@@ -32,6 +32,8 @@ pub struct Upkeep {
     /// Held from reading old rows until they are written again.
     rewriting: Mutex<()>,
     installs: AtomicU64,
+    /// Conversations that got copied rows since the last sweep.
+    adopted: std::sync::Mutex<BTreeSet<ConversationId>>,
     /// Since when removed messages wait in the store, in milliseconds of UNIX time; 0: none do.
     pub(crate) behind_since_ms: AtomicU64,
 }
@@ -53,14 +55,43 @@ impl Upkeep {
         self.installs.fetch_add(1, Ordering::Relaxed);
         guard
     }
+
+    /// The number of snapshots that were installed.
+    pub(super) fn installs(&self) -> u64 {
+        self.installs.load(Ordering::Relaxed)
+    }
+
+    pub(super) async fn rewrite(&self) -> MutexGuard<'_, ()> {
+        self.rewriting.lock().await
+    }
+
+    /// Locks old rows for their removal. `None` if the history is pinned: waiting for a slow backup
+    /// here would make snapshots wait for it, too.
+    pub(super) async fn remove(&self) -> Option<(RwLockWriteGuard<'_, ()>, MutexGuard<'_, ()>)> {
+        let unpinned = self.pins.try_write().ok()?;
+        Some((unpinned, self.rewrite().await))
+    }
+
+    pub(super) fn adopted(&self) -> std::sync::MutexGuard<'_, BTreeSet<ConversationId>> {
+        self.adopted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
-/// The oldest messages of a conversation, as [`Store::remove`] takes them.
-#[derive(Debug, Default)]
+/// The seqs that a removal covers. In a database they may also have parts of rows.
+#[derive(Debug)]
+#[cfg_attr(not(feature = "mongodb"), expect(dead_code, reason = "tables remove by key"))]
+pub(super) enum Extent {
+    /// All up to this seq.
+    Upto(ConversationId, u64),
+    /// Those between each first and last seq, in the log entries up to `applied`.
+    Spans { conversation: ConversationId, spans: Vec<(u64, u64)>, applied: u64 },
+}
+
+/// Messages of a conversation, as [`Store::remove`] takes them.
+#[derive(Debug)]
 pub struct Removal {
-    /// The conversation, and the seq up to which all its rows go.
     #[cfg_attr(not(feature = "mongodb"), expect(dead_code, reason = "tables remove by key"))]
-    pub(super) range: (ConversationId, u64),
+    pub(super) extent: Extent,
     /// The keys of these rows, and of those that refer to them.
     pub(super) keys: Vec<(Table, Bytes)>,
     /// Rows that only lose content: exports, and a value that also has later messages.
@@ -138,9 +169,9 @@ pub(crate) struct Sweeper {
 }
 
 impl Sweeper {
-    /// Whether a snapshot was installed since the last sweep.
+    /// Whether a snapshot was installed or rows were copied since the last sweep.
     pub(crate) fn is_outdated(&self, store: &dyn Store) -> bool {
-        self.installs != store.upkeep().installs.load(Ordering::Relaxed)
+        self.installs != store.upkeep().installs() || !store.upkeep().adopted().is_empty()
     }
 
     /// Removes the messages, whose cuts must be committed to the store. Returns false if it stopped
@@ -154,17 +185,17 @@ impl Sweeper {
         removals: &Removals,
     ) -> Result<bool, StoreError> {
         let upkeep = store.upkeep();
-        let installs = upkeep.installs.load(Ordering::Relaxed);
+        let installs = upkeep.installs();
         if std::mem::replace(&mut self.installs, installs) != installs {
             self.swept.clear();
         }
+        let adopted = std::mem::take(&mut *upkeep.adopted());
+        self.swept.retain(|id, _| !adopted.contains(id));
         // Else a crash could leave a state that still has these messages.
         store.persist().await?;
         for (id, cut) in &removals.0 {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
-                // Waiting for a slow backup here would make snapshots wait for it, too.
-                let Ok(_unpinned) = upkeep.pins.try_write() else { return Ok(false) };
-                let _rewriting = upkeep.rewriting.lock().await;
+                let Some(_removing) = upkeep.remove().await else { return Ok(false) };
                 let swept = self.step(store, *id, *cut).await?;
                 self.swept.insert(*id, swept);
             }
@@ -186,32 +217,29 @@ impl Sweeper {
         };
         let (mut swept, mut whole) = (to, to);
         let (mut keys, mut cleared, mut exported) = (Vec::new(), Vec::new(), Vec::new());
-        for (first, value) in store.history(id, from, to, bytes).await? {
-            let (mut runs, index) = stored::decode_runs(value).map_err(unreadable)?;
-            let last = runs.last().map_or(first, Run::last_seq);
-            let key = stored::history_key(id, first);
+        for mut row in HistoryRow::decode_all(store.history(id, from, to, bytes).await?)? {
+            let HistoryRow { index, first, last, .. } = row;
             swept = last.min(cut.upto);
             if cut.is_exported {
-                exported.push((index, ids_upto(&runs, cut.upto)));
+                exported.push((index, ids_upto(&row.runs, cut.upto)));
             }
             if last <= cut.upto {
                 whole = last;
-                keys.push((Table::History, key));
-                keys.push((Table::HistoryIndex, stored::history_index_key(index, id)));
-                keys.extend(runs.iter().flat_map(index_keys));
+                keys.extend(row.keys());
             } else {
                 whole = first.saturating_sub(1);
-                let places = clear_upto(&mut runs, cut.upto);
+                let places = clear_upto(&mut row.runs, cut.upto);
                 if places.is_empty() {
                     continue;
                 }
-                let value = stored::encode_runs(&runs, index);
+                let key = stored::history_key(id, first);
+                let value = stored::encode_runs(&row.runs, index);
                 cleared.push(Cleared { row: Row { table: Table::History, key, value }, places });
             }
             self.last_entry = self.last_entry.max(Some(index));
         }
         cleared.extend(deletions::cleared_exports(store, &exported).await?);
-        store.remove(Removal { range: (id, whole), keys, cleared }).await?;
+        store.remove(Removal { extent: Extent::Upto(id, whole), keys, cleared }).await?;
         Ok(swept)
     }
 }
@@ -221,14 +249,4 @@ fn ids_upto(runs: &[Run], upto: u64) -> Vec<MessageId> {
         (run.first_seq..=run.last_seq().min(upto)).map(|seq| run.id(seq - run.first_seq))
     });
     ids.collect()
-}
-
-/// The keys by which a run is found: by its send numbers, and as edits of other messages.
-fn index_keys(run: &Run) -> impl Iterator<Item = (Table, Bytes)> {
-    let sent = stored::sent_index_key(run.device, run.group, SentIndex::of(run).last_number);
-    let edits = run.bodies.iter().zip(run.first_seq..).filter_map(|(body, seq)| {
-        let message = body.refers_to.filter(|_| body.is_change())?;
-        Some((Table::Edits, stored::edits_key(&message, run.conversation, seq)))
-    });
-    edits.chain([(Table::SentIndex, sent)])
 }

@@ -1,5 +1,9 @@
 //! Log entries and states for the store tests, produced by the real state machine.
 
+mod shards;
+
+pub(super) use shards::shed_all;
+
 use super::record::{Checkpoint, LogEntry, LogId, Row};
 use super::{Store, StoreError};
 use crate::chat::command::{
@@ -70,6 +74,7 @@ pub(super) struct Sample {
 }
 
 /// One log entry and its effect on a store.
+#[derive(Clone)]
 pub(super) struct SampleEntry {
     pub(super) commands: Vec<Command>,
     pub(super) entry: LogEntry,
@@ -110,6 +115,11 @@ impl Sample {
         let send = self.command(texts);
         self.number += texts.len() as u64;
         self.step(&[send])
+    }
+
+    /// An entry with any bodies from alice to bob.
+    pub(super) fn send_bodies(&mut self, bodies: Vec<Body>) -> SampleEntry {
+        self.say(Target::User(user(2)), bodies)
     }
 
     /// An entry that trusts another cluster and adds a user of it.

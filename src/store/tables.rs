@@ -22,6 +22,10 @@ pub(super) type Peek<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), StoreError>;
 /// What a match costs in memory in addition to its text, in bytes.
 const MATCH_COST: usize = 256;
 
+/// Values of [`Table::Edits`]: the row stands for an edit or an export, or for a deletion.
+pub(super) const EDIT: &[u8] = &[1];
+pub(super) const DELETION: &[u8] = &[2];
+
 /// Ordered tables of rows.
 pub(super) trait Tables {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError>;
@@ -66,7 +70,7 @@ pub(super) fn visit_all(
 pub(super) type Page = (Vec<Row>, (u64, ConversationId));
 
 /// The tables of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [Table; 9] = [
+pub(super) const SMALL: [Table; 10] = [
     Table::Meta,
     Table::Users,
     Table::Devices,
@@ -76,6 +80,7 @@ pub(super) const SMALL: [Table; 9] = [
     Table::Links,
     Table::Rooms,
     Table::RoomMembers,
+    Table::Shards,
 ];
 
 pub(super) const fn is_small(table: Table) -> bool {
@@ -206,14 +211,15 @@ pub(super) fn find(
     let (from, to) = seqs;
     let mut matches = NewestMatches::new(seqs, max_bytes);
     let key = |seq| stored::history_key(conversation, seq);
-    // The value that contains `from` may begin before it.
-    let first = tables.last(Table::History, key(0), key(from))?;
-    let Some((begin, value)) = first.filter(|_| from <= to) else { return Ok(matches.finish(0)) };
+    // The first value may begin before `from`, or after a gap.
+    let Some((begin, value)) = history(tables, conversation, seqs, 1)?.pop() else {
+        return Ok(matches.finish(0));
+    };
     let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-    let at = runs.iter().find(|run| run.last_seq() >= from).or(runs.last());
+    let at = runs.iter().find(|run| run.last_seq() >= from);
     let at_ms = at.map_or(0, |run| run.at_ms);
     let mut space = String::new();
-    tables.peek(Table::History, begin, key(to), &mut |value| {
+    tables.peek(Table::History, key(begin), key(to), &mut |value| {
         matches.add(probe.find(value, &mut space).map_err(unreadable)?);
         Ok(())
     })?;
@@ -237,21 +243,48 @@ pub(super) fn sent_index(
     Ok(found)
 }
 
-/// See [`super::Store::edits`].
-pub(super) fn edits(
+/// See [`super::Store::edits`] and [`super::Store::deletions`]. `kind` is [`EDIT`] or [`DELETION`].
+pub(super) fn changes(
     tables: &dyn Tables,
     messages: &[MessageId],
+    kind: &[u8],
 ) -> Result<Vec<EditPlace>, StoreError> {
+    let follows = |a: &MessageId, b: &MessageId| {
+        a.number.checked_add(1).is_some_and(|number| *b == MessageId { number, ..*a })
+    };
+    let key = |id, n| Bound::Included(stored::edits_key(id, ConversationId(n), n));
     let mut all = Vec::new();
-    for message in messages {
-        let key = |n| Bound::Included(stored::edits_key(message, ConversationId(n), n));
-        tables.scan(Table::Edits, (key(0), key(u64::MAX)), &mut |key, _| {
+    for ids in messages.chunk_by(follows) {
+        let Some((first, last)) = ids.first().zip(ids.last()) else { continue };
+        tables.scan(Table::Edits, (key(first, 0), key(last, u64::MAX)), &mut |key, value| {
             let (conversation, seq) = stored::parse_edits_key(&key).map_err(unreadable)?;
-            all.push(EditPlace { message: *message, conversation, seq });
+            let at = ids.partition_point(|id| stored::edits_key(id, conversation, seq) < key);
+            let found = ids.get(at).filter(|_| value == kind);
+            all.extend(found.map(|&message| EditPlace { message, conversation, seq }));
             Ok(ControlFlow::Continue(()))
         })?;
     }
     Ok(all)
+}
+
+/// See [`super::Store::exports_of`].
+pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
+    let mut rows = Vec::new();
+    let (first, last) = (stored::exports_key(0, 0), stored::exports_key(u64::MAX, u64::MAX));
+    if tables.last(Table::Exports, first, last)?.is_none() {
+        return Ok(rows);
+    }
+    for index in entries {
+        // An entry lists them under the conversations that stand for other clusters, its last ones.
+        let key = |id| Bound::Included(stored::history_index_key(*index, id));
+        let range = (key(ConversationId::of_link(0)), key(ConversationId(u64::MAX)));
+        tables.scan(Table::HistoryIndex, range, &mut |key, value| {
+            let (table, key) = exports_key_value(&key, &value)?;
+            rows.push(Row { table, value: must(tables, table, &key)?, key });
+            Ok(ControlFlow::Continue(()))
+        })?;
+    }
+    Ok(rows)
 }
 
 /// See [`super::Store::exports`].

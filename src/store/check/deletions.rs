@@ -1,10 +1,10 @@
 //! Finds out from the log which messages are deleted. The history must not have their content.
 
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
-use crate::chat::message::{KIND_DELETION, Run};
+use crate::chat::message::Run;
 use crate::chat::write::Write;
 use crate::store::StoreError;
-use crate::store::deletions::{self, Change};
+use crate::store::deletions::{self, Change, ChangeKind, of_kind};
 use crate::store::record::{Row, Table};
 use crate::store::tables::unreadable;
 use crate::wire::stored;
@@ -21,9 +21,6 @@ struct Posted {
     id: MessageId,
     conversation: ConversationId,
     author: UserId,
-    is_deleted: bool,
-    /// A deletion cannot be deleted itself.
-    is_deletion: bool,
 }
 
 /// The messages of a log, and which of them are deleted.
@@ -32,6 +29,8 @@ pub(super) struct Deletions {
     messages: BTreeMap<MessageKey, Posted>,
     /// By the message that they edit.
     edits: BTreeMap<MessageKey, Vec<Change>>,
+    /// By the message that they delete.
+    deletions: BTreeMap<MessageKey, Vec<Change>>,
     deleted: BTreeSet<MessageKey>,
 }
 
@@ -44,55 +43,35 @@ impl Deletions {
             }
         }
         let changes = deletions::changes_in(writes);
-        changes.iter().filter(|change| change.is_deletion).for_each(|one| self.delete(one));
-        for edit in changes.iter().filter(|change| !change.is_deletion) {
+        of_kind(&changes, ChangeKind::Deletion).for_each(|one| self.delete(one));
+        self.deleted.extend(of_kind(&changes, ChangeKind::Deleted).map(|one| key(one.id)));
+        for edit in of_kind(&changes, ChangeKind::Edit) {
             self.edits.entry(key(edit.message)).or_default().push(*edit);
-            let message = self.messages.get(&key(edit.message));
-            if message.is_some_and(|message| message.is_deleted && is_edited_by(message, edit)) {
-                self.clear(edit.id);
+            let mut deletions = self.deletions.get(&key(edit.message)).into_iter().flatten();
+            if deletions.any(|deletion| deletion.covers(edit)) {
+                self.deleted.insert(key(edit.id));
             }
         }
     }
 
     fn add(&mut self, run: &Run) {
-        for (offset, body) in (0..).zip(&run.bodies) {
-            let id = run.id(offset);
-            let posted = Posted {
-                id,
-                conversation: run.conversation,
-                author: run.sender,
-                is_deleted: body.is_deleted(),
-                is_deletion: body.kind == KIND_DELETION && body.refers_to.is_some(),
-            };
-            self.messages.insert(key(id), posted);
+        let (conversation, author) = (run.conversation, run.sender);
+        for id in (0..run.count()).map(|offset| run.id(offset)) {
+            self.messages.insert(key(id), Posted { id, conversation, author });
         }
     }
 
     fn delete(&mut self, deletion: &Change) {
-        let is_meant = |message: &&Posted| {
-            let may_delete = deletion.may_delete(message.conversation, message.author);
-            message.id == deletion.message && may_delete
+        let message = key(deletion.message);
+        self.deletions.entry(message).or_default().push(*deletion);
+        let is_meant = |posted: &Posted| {
+            posted.id == deletion.message && deletion.may_delete(posted.conversation, posted.author)
         };
-        let message = self.messages.get(&key(deletion.message)).filter(is_meant);
-        let author = message.map(|message| message.author);
-        let author = author.filter(|_| self.clear(deletion.message));
-        for edit in self.edits.get(&key(deletion.message)).cloned().unwrap_or_default() {
-            let is_by_author = author.is_none_or(|author| edit.sender == author);
-            let may_delete = deletion.may_delete(edit.conversation, edit.sender);
-            if edit.message == deletion.message && is_by_author && may_delete {
-                self.clear(edit.id);
-            }
+        if self.messages.get(&message).is_some_and(is_meant) {
+            self.deleted.insert(message);
         }
-    }
-
-    /// Notes that a message has lost its content. Returns false if it had none.
-    fn clear(&mut self, id: MessageId) -> bool {
-        let has_content = |message: &&mut Posted| !message.is_deleted && !message.is_deletion;
-        let Some(message) = self.messages.get_mut(&key(id)).filter(has_content) else {
-            return false;
-        };
-        message.is_deleted = true;
-        self.deleted.insert(key(id))
+        let edits = self.edits.get(&message).into_iter().flatten();
+        self.deleted.extend(edits.filter(|edit| deletion.covers(edit)).map(|edit| key(edit.id)));
     }
 
     /// A row of history or exports as it must be after all deletions.
@@ -115,12 +94,6 @@ impl Deletions {
         };
         Ok(Row { table: row.table, key: row.key, value })
     }
-}
-
-/// Whether the author has edited the message, and not somebody else in its name.
-fn is_edited_by(message: &Posted, edit: &Change) -> bool {
-    let is_there = message.id == edit.message && message.conversation == edit.conversation;
-    is_there && message.author == edit.sender
 }
 
 #[cfg(test)]

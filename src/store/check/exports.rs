@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_missing_or_another_is_found() {
+    fn missing_or_changed_exports_are_found() {
         let mut sample = Sample::new();
         let steps = [sample.found(), sample.link(), sample.tell(&["1", "2"]), sample.tell(&["3"])];
         let state = sample.state.clone();

@@ -22,6 +22,7 @@ use super::tables::{self, Page};
 use super::{Identity, StoreError, embedded, mongo};
 use crate::chat::command::Command;
 use crate::chat::ids::ConversationId;
+use crate::chat::shards::{SLOTS, ShardMap, Slots};
 use crate::chat::state::State;
 use crate::chat::write::Write;
 use crate::wire::stored;
@@ -88,12 +89,28 @@ pub(crate) struct Report {
     pub rooms: u64,
     /// Notes of rooms included.
     pub messages: u64,
+    pub shards: ShardMap,
     /// Log entries that the state has not applied yet.
     pub pending: u64,
     /// How the rolling hash was verified; `None` if no replay was requested.
     pub replay: Option<Replay>,
     /// The first inconsistency found; `None` if the data is consistent.
     pub broken: Option<String>,
+}
+
+impl Report {
+    fn held(&self) -> Slots {
+        self.shards.held_by(self.identity.raft_id)
+    }
+
+    /// The server's part of the history, in words; `None` if it is neither sharded nor incomplete.
+    pub(crate) fn part(&self) -> Option<String> {
+        let part = format!("{} of {SLOTS} slots", self.held().len());
+        match (self.held() & self.shards.incomplete).len() {
+            0 => self.shards.is_sharded().then_some(part),
+            count => Some(format!("{part}, {count} of them incomplete")),
+        }
+    }
 }
 
 /// Checks a stopped server's data and prints what it holds, one line for each user, conversation,
@@ -144,6 +161,7 @@ fn check_open(
         conversations: 0,
         rooms: 0,
         messages: 0,
+        shards: state.shards().clone(),
         replay: None,
         broken: head.broken.clone().or_else(|| verify::log(&head, entries)).or(contradiction),
     };
@@ -168,7 +186,7 @@ fn follow(
     report: &mut Report,
     state: &State,
 ) -> Result<verify::History, StoreError> {
-    let (mut history, mut after) = (verify::History::new(state), None);
+    let (mut history, mut after) = (verify::History::new(state, report.held()), None);
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
     while let Some((rows, place)) = left.export(after, applied.index)? {
         after = Some(place);

@@ -5,6 +5,7 @@ use crate::chat::link::{Imported, Link, Stop, Trust};
 use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use crate::chat::note::{Note, role_word};
 use crate::chat::rooms::RoomState;
+use crate::chat::shards::Slots;
 use crate::chat::state::State;
 use crate::chat::text::literal;
 use crate::chat::write::{Room, RoomRole, Write};
@@ -54,7 +55,7 @@ pub(super) fn end(out: &mut dyn Out, report: &Report) -> io::Result<()> {
     }
 }
 
-/// Prints users, conversations, rooms and other clusters; counts all but the last.
+/// Prints users, conversations, rooms, other clusters and slots; counts the first three.
 pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io::Result<()> {
     for row in state.rows() {
         match row {
@@ -73,6 +74,16 @@ pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io
                 room(out, state, &row)?;
             }
             Write::Link(row) if !row.is_free() => link(out, &row)?,
+            Write::Shards(map) => {
+                let slots =
+                    |slots: Slots| list(slots.iter().map(|slot| slot.to_string()).collect());
+                let (held, incomplete) = (slots(report.held()), slots(map.incomplete));
+                writeln!(
+                    out,
+                    "shards version {} held {held} incomplete {incomplete}",
+                    map.version
+                )?;
+            }
             _ => (),
         }
     }

@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_have_an_end_too() {
+    fn histories_include_rooms_with_their_last_seq() {
         let mut sample = Sample::new();
         sample.found();
         sample.send(&["one"]);

@@ -1,15 +1,16 @@
-//! Checks that a history has every message that retention has not removed.
+//! Checks that a history has every message of its slots that retention has not removed.
 
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Run;
+use crate::chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use crate::chat::state::State;
 use std::collections::BTreeMap;
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 struct Seen {
     last: u64,
-    /// The first and last seq of the last gap.
-    gap: Option<(u64, u64)>,
+    /// The first and last seq of the last gap that touches each slot.
+    gaps: BTreeMap<Slot, (u64, u64)>,
     repeated: Option<u64>,
 }
 
@@ -24,23 +25,32 @@ impl Seqs {
         if run.first_seq <= seen.last {
             seen.repeated.get_or_insert(run.first_seq);
         } else if run.first_seq - 1 > seen.last {
-            seen.gap = Some((seen.last + 1, run.first_seq - 1));
+            let gap = (seen.last + 1, run.first_seq - 1);
+            let slots = ranges(gap).take(SLOTS).map(|(seq, _)| slot_of(run.conversation, seq));
+            seen.gaps.extend(slots.map(|slot| (slot, gap)));
         }
         seen.last = run.last_seq();
     }
 
-    /// The first inconsistency within the history, or between it and the state.
-    pub(crate) fn end(&self, state: &State) -> Option<String> {
+    /// The first inconsistency within the history, or between it and the state. Messages may be
+    /// missing outside these slots, and in those that the state calls incomplete.
+    pub(crate) fn end(&self, state: &State, slots: Slots) -> Option<String> {
+        let (slots, none) = (slots - state.shards().incomplete, Seen::default());
         let wrong = state.histories().find_map(|(id, last, space)| {
-            let (seen, cut) = (self.0.get(&id).copied().unwrap_or_default(), space.removed_upto);
-            if let Some((first, _)) = seen.gap.filter(|(_, end)| *end > cut) {
-                return Some(format!("conversation {id} has no seq {}", first.max(cut + 1)));
+            let (seen, cut) = (self.0.get(&id).unwrap_or(&none), space.removed_upto);
+            let first_missing = |(from, to): (u64, u64)| {
+                let parts = ranges((from.max(cut.saturating_add(1)), to)).take(SLOTS);
+                parts.map(|(seq, _)| seq).find(|seq| slots.contains(slot_of(id, *seq)))
+            };
+            if let Some(seq) = seen.gaps.values().copied().filter_map(first_missing).min() {
+                return Some(format!("conversation {id} has no seq {seq}"));
             }
             if let Some(seq) = seen.repeated {
                 return Some(format!("conversation {id} has seq {seq} twice"));
             }
             let has = seen.last.max(cut);
-            (has != last).then(|| format!("conversation {id} ends at seq {has}, not {last}"))
+            let is_wrong = has > last || first_missing((has.saturating_add(1), last)).is_some();
+            is_wrong.then(|| format!("conversation {id} ends at seq {has}, not {last}"))
         });
         wrong.or_else(|| {
             let id = self.0.keys().find(|id| state.last_seq(**id).is_none())?;

@@ -2,6 +2,7 @@
 //! servers, the one to recover from.
 
 use super::{DataLocation, StoppedStore, StoreSummary, rows, verify};
+use crate::chat::state::State;
 use crate::chat::write::Meta;
 use crate::store::record::{Checkpoint, LogBounds, LogEntry, LogId, Vote};
 use crate::store::{Identity, StoreError, embedded, mongo};
@@ -18,6 +19,8 @@ pub(crate) struct Survey {
     pub checkpoint: Checkpoint,
     /// The cluster's row in the state.
     pub meta: Meta,
+    /// The state at the checkpoint.
+    pub state: State,
     pub entries: Vec<LogEntry>,
     /// Why a server would refuse to start with this data.
     pub broken: Option<String>,
@@ -40,5 +43,5 @@ fn look(left: &dyn StoppedStore) -> Result<Survey, StoreError> {
     let broken = head.broken.clone().or_else(|| verify::log(&head, entries)).or(contradiction);
     let StoreSummary { identity, bounds, vote, committed, checkpoint, .. } = head;
     let (meta, entries) = (state.meta().clone(), entries.values().cloned().collect());
-    Ok(Survey { identity, bounds, vote, committed, checkpoint, meta, entries, broken })
+    Ok(Survey { identity, bounds, vote, committed, checkpoint, meta, state, entries, broken })
 }

@@ -1,6 +1,7 @@
 //! A check must show all data, change nothing, and report every inconsistency.
 
 use super::*;
+use crate::chat::shards::{RANGE_MESSAGES, slot_of};
 #[cfg(feature = "mongodb")]
 use crate::store::mongo::testing::{Database, doc};
 use crate::store::samples::{SECRET, Sample, SampleEntry, append, entry, take};
@@ -205,7 +206,7 @@ async fn deleted_texts_in_a_database_are_not_missed() {
 #[cfg(feature = "mongodb")]
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn what_does_not_fit_in_a_database_is_found() {
+async fn inconsistencies_in_a_database_are_found() {
     let edits = [
         ("log", doc! { "_id": 2_i64 }, None, "entry"),
         ("messages", doc! { "text": "two" }, None, "seq"),
@@ -265,4 +266,50 @@ async fn messages_may_be_missing_only_below_the_cut() {
         assert_eq!(report.replay, Some(Replay::Whole));
         assert_eq!(report.broken, broken.map(|what| format!("conversation 1 {what}")));
     }
+}
+
+#[tokio::test]
+async fn a_sharded_server_needs_its_own_slots_and_no_others() {
+    let direct = Slots::from_iter([slot_of(Sample::new().conversation(), 1)]);
+    for (held, kept, broken) in [
+        (direct, direct, None),
+        (!direct, !direct, None),
+        (Slots::NONE, direct, None),
+        (direct, !direct, Some("conversation 1 has no seq 1")),
+    ] {
+        let (temp, mut sample) = (tempfile::tempdir().unwrap(), Sample::new());
+        let dir = temp.path().join("data");
+        let steps = [sample.secrets(), vec![sample.shard(held)], sample.deletions()].concat();
+        let steps = steps.into_iter().map(|step| step.kept(kept));
+        let story = Story::of(&embedded::open(&dir, 1, None).unwrap(), sample, steps).await;
+        let report = story.check(&DataLocation::Directory(dir)).unwrap();
+        assert_eq!((report.broken.as_deref(), report.replay), (broken, Some(Replay::Whole)));
+        assert_eq!(report.part(), Some(format!("{} of 256 slots", held.len())));
+    }
+}
+
+#[test]
+fn a_gap_counts_in_each_slot_that_it_touches() {
+    let (mut sample, mut seqs) = (Sample::new(), Seqs::default());
+    let mut steps = vec![sample.found(), sample.send(&["a"])];
+    for last in [RANGE_MESSAGES + 5, 3 * RANGE_MESSAGES - 1] {
+        sample.skip_to(last);
+        steps.push(sample.send(&["b"]));
+    }
+    sample.send(&["missing"]);
+    for write in steps.iter().flat_map(|step| &step.writes) {
+        if let Write::History { runs, .. } = write {
+            runs.iter().for_each(|run| seqs.take(run));
+        }
+    }
+    let slot = |range| Slots::from_iter([slot_of(sample.conversation(), range * RANGE_MESSAGES)]);
+    let end = |range| seqs.end(&sample.state, slot(range)).unwrap_or_default();
+    assert_eq!(end(1), "conversation 1 has no seq 2");
+    assert_eq!(end(2), "conversation 1 has no seq 16385");
+    assert_eq!(end(3), "conversation 1 has no seq 32769");
+    assert_eq!(end(4), "conversation 1 ends at seq 49152, not 49153");
+    assert_eq!(end(5), "");
+    let incomplete = slot(1) | slot(2) | slot(3) | slot(4);
+    sample.state.load(Write::Shards(ShardMap { version: 1, incomplete, ..ShardMap::default() }));
+    assert_eq!(seqs.end(&sample.state, Slots::ALL), None);
 }

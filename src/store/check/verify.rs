@@ -5,8 +5,11 @@ use super::deletions::Deletions;
 use super::exports::Exports;
 use super::{Decode, Seqs, StoreSummary};
 use crate::chat::message::Run;
+use crate::chat::shards::Slots;
 use crate::chat::state::State;
+use crate::store::history_row::HistoryRow;
 use crate::store::record::{LogBounds, LogEntry, Row, Table};
+use crate::store::shards::has_changes;
 use crate::store::tables::unreadable;
 use crate::store::{Removals, StoreError};
 use crate::wire::stored;
@@ -51,6 +54,8 @@ pub(super) struct History {
     exports: Exports,
     digest: Digest,
     removals: Removals,
+    /// The slots of which every message must be there.
+    complete: Slots,
 }
 
 /// A hash of history rows, ordered by entry and conversation.
@@ -58,8 +63,15 @@ pub(super) struct History {
 struct Digest(blake3::Hasher);
 
 impl Digest {
-    fn take(&mut self, row: Row, removals: &Removals) -> Result<(), StoreError> {
+    /// Adds a row, if the server must have it.
+    fn take(&mut self, row: Row, removals: &Removals, complete: Slots) -> Result<(), StoreError> {
         let Some(row) = removals.comparable(row)? else { return Ok(()) };
+        if complete != Slots::ALL && row.table == Table::History {
+            let row = HistoryRow::decode(row.value.clone())?;
+            if !row.touches(complete) && !has_changes(&row.runs) {
+                return Ok(());
+            }
+        }
         for part in [&row.key, &row.value] {
             self.0.update(&(part.len() as u64).to_be_bytes());
             self.0.update(part);
@@ -69,13 +81,14 @@ impl Digest {
 }
 
 impl History {
-    pub(super) fn new(state: &State) -> Self {
-        Self { removals: Removals::of(state), ..Self::default() }
+    pub(super) fn new(state: &State, held: Slots) -> Self {
+        let complete = held - state.shards().incomplete;
+        Self { removals: Removals::of(state), complete, ..Self::default() }
     }
 
     /// Adds the next row, in export order.
     pub(super) fn row(&mut self, row: &Row) -> Result<(), StoreError> {
-        self.digest.take(row.clone(), &self.removals)
+        self.digest.take(row.clone(), &self.removals, self.complete)
     }
 
     /// Adds the next row of exports to another cluster, in export order.
@@ -94,7 +107,7 @@ impl History {
 
     /// The first inconsistency within the history, or between it and the state.
     pub(super) fn end(&self, state: &State) -> Option<String> {
-        self.seqs.end(state).or_else(|| self.exports.end(state))
+        self.seqs.end(state, self.complete).or_else(|| self.exports.end(state))
     }
 }
 
@@ -142,7 +155,7 @@ pub(super) fn replay(
     }
     let mut digest = Digest::default();
     for row in told {
-        digest.take(deletions.carried_out(row)?, &history.removals)?;
+        digest.take(deletions.carried_out(row)?, &history.removals, history.complete)?;
     }
     let broken = if hash != head.checkpoint.hash {
         Some(format!("the rolling hash at entry {} is not what the log makes", applied.index))

@@ -1,8 +1,8 @@
 //! Deleted messages, of which no store returns the text.
 
-use super::{StoreKind, exported, same};
-use crate::chat::ids::ConversationId;
+use super::{StoreKind, catch_up, exported, same};
 use crate::chat::link::chain_hash;
+use crate::chat::shards::Slots;
 use crate::store::Store;
 use crate::store::memory::Memory;
 use crate::store::samples::{EAST, SECRET, Sample, take_all};
@@ -47,14 +47,30 @@ pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
     let mut sample = Sample::new();
     take_all(&source, sample.secrets()).await;
     take_all(&*target, Sample::new().secrets()).await;
-    let after = (target.checkpoint().applied.unwrap().index, ConversationId(u64::MAX));
     take_all(&source, sample.deletions()).await;
-    target.begin_import(false).await.unwrap();
-    target.import(exported(&source, Some(after)).await).await.unwrap();
-    target.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
-    target.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
+    catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;
     same(&source, &*target, &sample).await;
     let target = place.reopen(target).await;
+    same(&source, &*target, &sample).await;
+}
+
+/// Two stores with [`Sample::secrets`]. In the second one, the last of these still waits for its
+/// place in a room of the other cluster.
+pub(super) async fn before_the_last_place(source: &dyn Store, target: &dyn Store) -> Sample {
+    let mut sample = Sample::new();
+    let mut steps = sample.secrets();
+    take_all(source, steps.clone()).await;
+    steps.pop();
+    take_all(target, steps).await;
+    sample
+}
+
+pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &StoreKind) {
+    let (source, target) = (Memory::new(2), place.open().await);
+    let mut sample = before_the_last_place(&source, &*target).await;
+    take_all(&source, sample.deletions()).await;
+    catch_up(&source, &*target, &sample, Slots::ALL).await;
+    check(&*target, &sample).await;
     same(&source, &*target, &sample).await;
 }

@@ -54,7 +54,7 @@ fn telling(sample: &mut Sample) -> Vec<SampleEntry> {
     steps
 }
 
-pub(super) async fn what_a_cluster_is_told_comes_in_pages(place: &StoreKind) {
+pub(super) async fn exports_are_paged(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     let steps = telling(&mut sample);
@@ -96,7 +96,7 @@ pub(super) async fn what_a_cluster_is_told_comes_in_pages(place: &StoreKind) {
 
 /// Exports above the checkpoint are invisible wherever they are stored, and return with their
 /// entry.
-pub(super) async fn what_a_cluster_is_told_comes_back(place: &StoreKind) {
+pub(super) async fn exports_round_trip(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     let steps = telling(&mut sample);

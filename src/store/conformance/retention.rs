@@ -1,8 +1,10 @@
 //! Messages that retention has removed, of which no store keeps a row or a text.
 
-use super::deletions::check;
-use super::{StoreKind, exported, filled};
+use super::deletions::{before_the_last_place, check};
+use super::{StoreKind, catch_up, exported, filled};
 use crate::chat::ids::ConversationId;
+use crate::chat::message::Body;
+use crate::chat::shards::Slots;
 use crate::store::memory::Memory;
 use crate::store::record::Table;
 use crate::store::samples::{Sample, device, take, take_all, texts};
@@ -74,6 +76,39 @@ pub(super) async fn edits_of_a_removed_message_can_be_deleted(place: &StoreKind)
     assert!(history(&*store, &sample).await.contains(&(3, "a better secret".into())));
     take_all(&*store, sample.deletions()).await;
     assert!(history(&*store, &sample).await.contains(&(3, "deleted".into())));
+}
+
+pub(super) async fn a_snapshot_clears_the_export_of_a_removed_message(place: &StoreKind) {
+    let (source, target) = (Memory::new(2), place.open().await);
+    place.calm();
+    let mut sample = before_the_last_place(&source, &*target).await;
+    cut_secrets(&source, &mut sample).await;
+    sweep(&source, &sample).await;
+    catch_up(&source, &*target, &sample, Slots::ALL).await;
+    sweep(&*target, &sample).await;
+    check(&*target, &sample).await;
+}
+
+/// One message was deleted before the cut; the other one shares its row with a kept message.
+pub(super) async fn a_late_edit_does_not_depend_on_the_sweep(place: &StoreKind) {
+    let (swept, unswept, mut sample) = (place.open().await, Memory::new(2), Sample::new());
+    let mut steps = vec![sample.found(), sample.shard(Slots::ALL), sample.send(&["a"])];
+    let deletion = Body::deletion(sample.message(1));
+    steps.extend([
+        sample.send_bodies(vec![deletion]),
+        sample.send(&["b", "c"]),
+        sample.cut(|_, _| 3),
+    ]);
+    take_all(&*swept, steps.clone()).await;
+    take_all(&unswept, steps).await;
+    sweep(&*swept, &sample).await;
+    let edits = [1, 3].map(|number| Body::edit("late", sample.message(number)));
+    let edits = sample.send_bodies(edits.into());
+    for store in [&*swept, &unswept] {
+        take(store, edits.clone()).await.unwrap();
+        let page = store.history(sample.conversation(), 5, 6, 1).await.unwrap();
+        assert_eq!(texts(page), [(5, "late".into()), (6, "late".into())]);
+    }
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use crate::wire::probe::Probe;
 use crate::wire::stored;
 
 /// Looks for the messages with these words, of alice (1), bob (2) or everybody.
-fn probe(words: &str, sender: Option<u64>) -> Probe {
+pub(super) fn probe(words: &str, sender: Option<u64>) -> Probe {
     let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
     let user = |number| UserId { cluster: ClusterId([1; 16]), number };
     Probe::new(Pattern::new(&words).unwrap(), sender.map(user))

@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn an_identity_reads_what_it_writes_and_no_other_byte() {
+    fn an_identity_round_trips_and_rejects_changed_bytes() {
         for identity in [identity(), Identity::fresh(5)] {
             let text = print(&identity);
             assert_eq!(parse(&text), Some(identity));
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_is_for_one_process_one_seat_and_one_cluster() {
+    fn a_directory_belongs_to_one_process_server_and_cluster() {
         let temp = tempfile::tempdir().unwrap();
         let dir = temp.path().join("data");
         let held = lock(&dir).unwrap();
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_noticed_and_an_interrupted_start_is_not() {
+    fn missing_files_are_an_error_and_an_interrupted_start_is_not() {
         let temp = tempfile::tempdir().unwrap();
         let dir = temp.path();
         assert!(matches!(inspect(dir), Ok(DirectoryContents::Nothing)));

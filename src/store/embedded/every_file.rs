@@ -172,7 +172,7 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Held, what: &str) -> bool 
 }
 
 #[tokio::test]
-async fn whatever_is_damaged_everything_is_there_or_the_way_back_is_named() {
+async fn any_damage_is_harmless_or_reported_with_a_remedy() {
     let temp = tempfile::tempdir().unwrap();
     let kept = temp.path().join("kept");
     let store = open(&kept).unwrap();

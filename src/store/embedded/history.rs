@@ -5,12 +5,14 @@
 //! constant key in each of its tables would make every table overlap all others, and each
 //! compaction would rewrite everything. Its rows are written in log order instead, so it is
 //! complete up to a log index if it contains the last row that `index` refers to up to there.
+//! Rows that are copied or dropped out of that order are synced at once.
 
+use super::layered::copied;
 use super::state::{MEMTABLE, failed};
 use super::write_buffer::number;
 use crate::chat::ids::ConversationId;
 use crate::store::record::{Checkpoint, Row, Table};
-use crate::store::{StoreError, tables};
+use crate::store::{StoreError, deletions, tables};
 use crate::wire::stored;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch};
 
@@ -19,6 +21,8 @@ use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, Owne
 const HISTORY_MEMTABLE: u64 = 8 << 20;
 
 const UPTO: [u8; 1] = [0];
+/// Present once `index` has all deletions.
+const DELETIONS_INDEXED: [u8; 2] = [0, 4];
 
 #[derive(Clone)]
 pub(super) struct History {
@@ -41,8 +45,12 @@ impl History {
         let runs = db.keyspace(&format!("history-{generation}"), || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(HISTORY_MEMTABLE)
-                // Any file of long values is rewritten once enough of them are removed.
-                .with_kv_separation(Some(KvSeparationOptions::default().age_cutoff(1.0)))
+                // Any file of long values is rewritten once one of them is removed.
+                .with_kv_separation(Some(
+                    KvSeparationOptions::default()
+                        .age_cutoff(1.0)
+                        .staleness_threshold(f32::MIN_POSITIVE),
+                ))
         });
         let index = db.keyspace(&format!("index-{generation}"), || {
             KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE)
@@ -62,6 +70,26 @@ impl History {
     pub(super) fn put(&self, batch: &mut OwnedWriteBatch, row: &Row) {
         let key = key_of(number(row.table), &row.key);
         batch.insert(self.keyspace(row.table), key, row.value.as_ref());
+    }
+
+    /// Indexes, once, the deletions that a program without this index has stored. Reads the whole
+    /// history if it `may_have_any`.
+    pub(super) fn index_deletions(
+        &self,
+        db: &Database,
+        may_have_any: bool,
+    ) -> Result<(), StoreError> {
+        if self.index.contains_key(DELETIONS_INDEXED).map_err(failed)? {
+            return Ok(());
+        }
+        for row in self.runs.iter().take_while(|_| may_have_any) {
+            let (key, value) = copied(row.into_inner().map_err(failed)?);
+            let changes = deletions::changes_in_rows(&[Row { table: Table::History, key, value }])?;
+            let mut batch = db.batch();
+            deletions::index_rows(&changes).for_each(|row| self.put(&mut batch, &row));
+            batch.commit().map_err(failed)?;
+        }
+        self.index.insert(DELETIONS_INDEXED, [1]).map_err(failed)
     }
 
     /// Records that `index` is complete up to `checkpoint`.
@@ -130,7 +158,22 @@ mod tests {
     }
 
     #[test]
-    fn whatever_a_loss_of_power_took_from_either_keyspace_is_missed() {
+    fn deletions_that_an_older_program_has_stored_are_indexed() {
+        let (dir, mut sample) = (tempfile::tempdir().unwrap(), Sample::new());
+        let state = super::super::state::StateStore::open(dir.path()).unwrap();
+        for step in sample.secrets().into_iter().chain(sample.deletions()) {
+            state.commit(step.checkpoint, step.rows).unwrap();
+        }
+        state.persist().unwrap();
+        let ids = [sample.message(1), sample.message(2), sample.message(3)];
+        let found = || state.ask(|t| tables::changes(t, &ids, tables::DELETION)).unwrap();
+        assert_eq!(found(), []);
+        state.index_deletions().unwrap();
+        assert_eq!(found().iter().map(|place| place.message.number).collect::<Vec<_>>(), [1, 3]);
+    }
+
+    #[test]
+    fn rows_lost_from_either_keyspace_are_detected() {
         let mut sample = Sample::new();
         let mut steps = vec![sample.found(), sample.send(&["a", "b"]), sample.read_by_bob(1)];
         steps.extend([sample.send(&["c"]), sample.link(), sample.send(&["d"])]);

@@ -42,7 +42,7 @@ pub(super) fn cut_torn_tail(dir: &Path) -> Result<(), StoreError> {
 }
 
 /// The journals, oldest first.
-fn journals(dir: &Path) -> io::Result<Vec<PathBuf>> {
+pub(super) fn journals(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     let files = match fs::read_dir(dir) {
         Ok(files) => files,

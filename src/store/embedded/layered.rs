@@ -17,7 +17,7 @@ pub(super) struct BufferedTables<'a> {
     pub(super) buffer: &'a WriteBuffer,
 }
 
-fn copied((key, value): (fjall::UserKey, fjall::UserValue)) -> (Bytes, Bytes) {
+pub(super) fn copied((key, value): (fjall::UserKey, fjall::UserValue)) -> (Bytes, Bytes) {
     (Bytes::copy_from_slice(&key).slice(1..), Bytes::copy_from_slice(&value))
 }
 

@@ -261,6 +261,13 @@ impl Log {
         Ok(())
     }
 
+    /// See [`super::scrub::fill_log`]. Blocks for a sync.
+    pub(super) fn fill(&self) -> Result<bool, StoreError> {
+        let mut is_closed = false;
+        let wait = self.queue(|log| super::scrub::fill_log(log).map(|done| is_closed = done))?;
+        self.wait(&wait).map(|()| is_closed)
+    }
+
     /// See [`crate::store::Store::log_bytes`].
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Acquire)

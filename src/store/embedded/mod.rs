@@ -28,6 +28,7 @@ mod memory_use;
 mod reclaim;
 mod records;
 mod recover;
+mod scrub;
 mod state;
 mod write_buffer;
 
@@ -35,8 +36,9 @@ pub use copy_aside::copy_aside;
 pub use dir::{MovedAside, move_aside};
 pub(super) use inspect::open_stopped;
 
-use super::deletions::{self, Received};
+use super::deletions;
 use super::disk::{Disk, DiskRoom, Gauge};
+use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, Page};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
@@ -110,6 +112,15 @@ impl Embedded {
             Err(error) => Err(StoreError::Io(io::Error::other(error))),
         };
         self.report_damage(done)
+    }
+
+    async fn changes(
+        &self,
+        ids: &[MessageId],
+        kind: &'static [u8],
+    ) -> Result<Vec<EditPlace>, StoreError> {
+        let ids = ids.to_vec();
+        self.blocking(move |inner| inner.state.ask(|t| tables::changes(t, &ids, kind))).await
     }
 
     /// Runs a function that reads from the disk on this thread.
@@ -297,8 +308,16 @@ impl Store for Embedded {
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        let messages = messages.to_vec();
-        self.blocking(move |inner| inner.state.ask(|tables| tables::edits(tables, &messages))).await
+        self.changes(messages, tables::EDIT).await
+    }
+
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+        self.changes(messages, tables::DELETION).await
+    }
+
+    async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
+        let entries = entries.to_vec();
+        self.blocking(move |inner| inner.state.ask(|t| tables::exports_of(t, &entries))).await
     }
 
     async fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
@@ -327,7 +346,7 @@ impl Store for Embedded {
             let changes = deletions::changes_in_rows(&rows)?;
             inner.received.add(&changes);
             let written = deletions::written_in_rows(&rows)?;
-            rows.extend(deletions::edit_rows(&changes).chain(written));
+            rows.extend(deletions::index_rows(&changes).chain(written));
             inner.state.import(&rows)
         })
         .await
@@ -335,14 +354,17 @@ impl Store for Embedded {
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
         let _rewriting = self.upkeep().install().await;
-        let received = self.inner.received.take();
-        let (_, cleared) = deletions::carry_out(self, &received, Vec::new()).await?;
+        let cleared = self.inner.received.finish(self, &state).await?;
         let cleared: Vec<Row> = cleared.into_iter().map(|cleared| cleared.row).collect();
         self.blocking(move |inner| inner.state.install(checkpoint, &state, &cleared)).await
     }
 
     fn upkeep(&self) -> &Upkeep {
         &self.inner.upkeep
+    }
+
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        self.blocking(move |inner| inner.state.adopt(&rows)).await
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
@@ -352,6 +374,15 @@ impl Store for Embedded {
     async fn reclaim(&self) -> Result<bool, StoreError> {
         let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
         self.blocking(move |inner| inner.state.reclaim(free)).await
+    }
+
+    async fn scrub(&self) -> Result<bool, StoreError> {
+        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        if !self.blocking(move |inner| inner.state.scrub(free)).await? {
+            return Ok(false);
+        }
+        while !self.blocking(|inner| inner.log.fill()).await? {}
+        Ok(true)
     }
 
     fn log_bytes(&self) -> u64 {

@@ -7,7 +7,7 @@ use fjall::Keyspace;
 use std::time::{Duration, Instant};
 
 /// A key that no table has. Writing it gives a keyspace something to flush.
-const SCRATCH: [u8; 2] = [0, 3];
+pub(super) const SCRATCH: [u8; 2] = [0, 3];
 /// Time limit for a flush, since one that has failed never ends.
 const FLUSH_TIME: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -35,14 +35,14 @@ pub(super) fn compact(
 }
 
 /// Lets `fjall` forget old versions of rows and delete old files, which it does with each flush.
-fn release(state: &Keyspace) -> Result<(), StoreError> {
+pub(super) fn release(state: &Keyspace) -> Result<(), StoreError> {
     // It keeps what the last write has replaced.
     state.insert(SCRATCH, SCRATCH).map_err(failed)?;
     state.remove(SCRATCH).map_err(failed)?;
     flush(state)
 }
 
-fn flush(keyspace: &Keyspace) -> Result<(), StoreError> {
+pub(super) fn flush(keyspace: &Keyspace) -> Result<(), StoreError> {
     keyspace.rotate_memtable().map_err(failed)?;
     let until = Instant::now() + FLUSH_TIME;
     while keyspace.sealed_memtable_count() > 0 && Instant::now() < until {

@@ -70,6 +70,7 @@ fn open_locked(
     let log = open_log(dir, &promises, chunk_bytes)?;
     let state = StateStore::open(&dir.join(STATE))?;
     let log = check_state(dir, log, &state)?;
+    state.index_deletions()?;
     let failure = Arc::new(WriteFailure::none(dir));
     let guard = Guard::start(file, promises, Arc::clone(&failure))?;
     let log = Log::new(log, guard, failure);

@@ -7,16 +7,18 @@
 //! checkpoint is in `state`, the history keyspaces must reach at least as far as it says.
 
 use super::history::{History, key_of};
-use super::layered::BufferedTables;
+use super::layered::{BufferedTables, copied};
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
 use super::{journal, reclaim};
+use crate::chat::state::EDITS_FORMAT;
+use crate::chat::write::Write;
 use crate::limits::WRITE_BUFFER_SYNC;
 use crate::store::record::{Checkpoint, LogId, Row, Table};
 use crate::store::tables::{Tables, is_small};
 use crate::store::{Removal, StoreError, files, tables};
 use crate::wire::stored;
 use bytes::Bytes;
-use fjall::{Database, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
+use fjall::{Database, Keyspace, KeyspaceCreateOptions, LsmError, OwnedWriteBatch, PersistMode};
 use std::collections::{BTreeSet, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -250,7 +252,9 @@ impl StateStore {
                 unfinished.delete(&open.db)?;
             }
             if all {
-                open.import = Some(History::open(&open.db, open.next_generation)?);
+                let history = History::open(&open.db, open.next_generation)?;
+                history.index_deletions(&open.db, false)?;
+                open.import = Some(history);
                 open.next_generation += 1;
             }
             Ok(())
@@ -325,15 +329,44 @@ impl StateStore {
         if removal.keys.is_empty() && removal.cleared.is_empty() {
             return Ok(());
         }
-        // The buffer may have one of the rows, as a deletion has left it.
+        self.change_history(|history, batch| {
+            removal.cleared.iter().for_each(|cleared| history.put(batch, &cleared.row));
+            for (table, key) in &removal.keys {
+                batch.remove(history.keyspace(*table), key_of(number(*table), key));
+            }
+        })
+    }
+
+    /// See [`crate::store::Store::adopt`].
+    pub(super) fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
+        self.change_history(|history, batch| rows.iter().for_each(|row| history.put(batch, row)))
+    }
+
+    /// Adds or removes rows of applied entries. Syncs, because the log could not repair a change
+    /// that a power loss has left in only one keyspace.
+    fn change_history(
+        &self,
+        fill: impl FnOnce(&History, &mut OwnedWriteBatch),
+    ) -> Result<(), StoreError> {
+        // The buffer may have one of the rows, or rows of earlier entries.
         self.shared.buffer.flush()?;
         self.shared.with(|open| {
             let mut batch = open.db.batch();
-            removal.cleared.iter().for_each(|cleared| open.history.put(&mut batch, &cleared.row));
-            for (table, key) in &removal.keys {
-                batch.remove(open.history.keyspace(*table), key_of(number(*table), key));
-            }
-            batch.commit().map_err(failed)
+            fill(&open.history, &mut batch);
+            batch.durability(Some(PersistMode::SyncData)).commit().map_err(failed)
+        })
+    }
+
+    /// See [`History::index_deletions`].
+    pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
+        self.shared.with(|open| {
+            let meta = open.state.prefix([number(Table::Meta)]).next();
+            let meta = meta.map(|row| row.into_inner().map_err(failed)).transpose()?.map(copied);
+            let meta =
+                meta.map(|(key, value)| stored::write_of(&Row { table: Table::Meta, key, value }));
+            let has_any =
+                matches!(meta, Some(Ok(Write::Meta(meta))) if meta.format >= EDITS_FORMAT);
+            open.history.index_deletions(&open.db, has_any)
         })
     }
 
@@ -344,6 +377,16 @@ impl StateStore {
         let (state, history) =
             shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
         reclaim::compact(&state, (history.runs(), &history.index), free)
+    }
+
+    /// See [`crate::store::Store::scrub`]. The disk has `free` bytes.
+    pub(super) fn scrub(&self, free: u64) -> Result<bool, StoreError> {
+        let shared = &self.shared;
+        shared.buffer.flush()?;
+        let _compacting = shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
+        let (state, history) =
+            shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
+        super::scrub::state(&shared.dir, &state, (history.runs(), &history.index), free)
     }
 
     /// Makes everything durable and stops the threads.

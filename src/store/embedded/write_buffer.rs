@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_committed_can_be_read_until_it_is_written() {
+    fn committed_rows_are_readable_before_they_are_written() {
         let buffer = WriteBuffer::new(mark(1));
         buffer.push(mark(2), [row(1, "a", "old"), row(1, "a", "one"), row(2, "a", "x")]).unwrap();
         let first = buffer.next().unwrap();
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_is_told_when_all_is_written_and_when_nothing_more_will_be() {
+    fn waiters_wake_after_the_write_or_when_writing_ends() {
         let buffer = WriteBuffer::new(mark(0));
         std::thread::scope(|scope| {
             scope.spawn(|| {

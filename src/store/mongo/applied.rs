@@ -54,6 +54,8 @@ const PENDING: &str = "pending";
 /// The pending rows of rooms. Version 0.1.0 would take them for damage in [`PENDING`], before it
 /// finds that the state has a newer format.
 const PENDING_ROOMS: &str = "pending_rooms";
+/// The pending row of shards, apart for the same reason.
+const PENDING_SHARDS: &str = "pending_shards";
 
 fn row_document(row: &Row) -> Document {
     doc! { "table": int(u64::from(row.table as u32)), "key": bytes(&row.key), "value": bytes(&row.value) }
@@ -107,8 +109,9 @@ pub(super) async fn read(db: &Db) -> Result<Applied, StoreError> {
         membership: read.bytes("membership")?,
         membership_id: read.log_id("membership_at")?,
     };
-    let rooms = if read.has(PENDING_ROOMS) { read.list(PENDING_ROOMS)? } else { &[] };
-    let pending = read.list(PENDING)?.iter().chain(rooms);
+    let newer = |field| if read.has(field) { read.list(field) } else { Ok(&[][..]) };
+    let pending = [read.list(PENDING)?, newer(PENDING_ROOMS)?, newer(PENDING_SHARDS)?];
+    let pending = pending.into_iter().flatten();
     let pending = pending.map(|row| row.as_document().ok_or_else(|| read.bad(PENDING)));
     let pending: Vec<Row> =
         pending.map(|document| row(APPLIED, document?)).collect::<Result<_, _>>()?;
@@ -180,10 +183,14 @@ pub(super) fn install_fields(checkpoint: &Checkpoint, installing: &Installing) -
 /// The fields of a flush: the checkpoint and the small-state rows that it changes.
 pub(super) fn flush_fields(checkpoint: &Checkpoint, pending: &[Row]) -> Document {
     let mut fields = checkpoint_fields(checkpoint);
-    let of_room = |row: &&Row| matches!(row.table, Table::Rooms | Table::RoomMembers);
-    let (rooms, others): (Vec<&Row>, Vec<&Row>) = pending.iter().partition(of_room);
-    for (field, rows) in [(PENDING, others), (PENDING_ROOMS, rooms)] {
-        fields.insert(field, rows.into_iter().map(row_document).collect::<Vec<_>>());
+    let field_of = |row: &Row| match row.table {
+        Table::Rooms | Table::RoomMembers => PENDING_ROOMS,
+        Table::Shards => PENDING_SHARDS,
+        _ => PENDING,
+    };
+    for field in [PENDING, PENDING_ROOMS, PENDING_SHARDS] {
+        let rows = pending.iter().filter(|row| field_of(row) == field);
+        fields.insert(field, rows.map(row_document).collect::<Vec<_>>());
     }
     fields
 }

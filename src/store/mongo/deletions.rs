@@ -15,8 +15,8 @@ use mongodb::bson::{Document, doc};
 impl Flush {
     /// Writes what is left of deleted messages and exports, whose documents must exist.
     ///
-    /// After a crash the deletion is applied again. It finds edits and exports only by a message
-    /// that still has its content, so the messages themselves come last.
+    /// After a crash the deletion is applied again. It finds the exports of an edit only while that
+    /// has its content, so exports come first.
     pub(super) async fn clear(&self, cleared: &[Cleared]) -> Result<(), StoreError> {
         let (mut in_exports, mut in_changes) = (Vec::new(), Vec::new());
         let mut in_messages = Vec::new();

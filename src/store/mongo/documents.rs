@@ -2,7 +2,7 @@
 //! conversation, cursor, room and member. `entry` is the log index that changed the document last.
 
 use super::fields::{self, FieldReader, date, hex, int};
-use super::{accounts, links, rooms, space};
+use super::{accounts, links, rooms, shards, space};
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
@@ -74,6 +74,12 @@ impl Directory {
         self.marked.get(&(cursor.conversation, cursor.user)).copied().unwrap_or(0)
     }
 
+    /// Whether a message in a direct conversation is among those marked as read.
+    pub(super) fn is_read(&self, direct: ConversationId, sender: UserId, seq: u64) -> bool {
+        let reader = self.other(direct, sender);
+        reader.and_then(|user| self.marked.get(&(direct, user))).is_some_and(|read| seq <= *read)
+    }
+
     /// Records that messages are marked up to the cursor.
     pub(super) fn set_marked(&mut self, cursor: &Mark) {
         self.marked.insert((cursor.conversation, cursor.user), cursor.read);
@@ -127,6 +133,7 @@ pub(super) fn document(
         Write::Link(link) => (fields::LINKS, links::link(link)),
         Write::Room(room) => (fields::ROOMS, rooms::room(room)),
         Write::RoomMember(member) => (fields::MEMBERS, rooms::member(member, names)),
+        Write::Shards(map) => (fields::SHARDS, shards::document(map)),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     };
     space::put(&mut document, write);
@@ -302,6 +309,7 @@ pub(super) fn write_of(collection: &'static str, document: &Document) -> Result<
         fields::LINKS => links::read_link(&read).map(Write::Link),
         fields::ROOMS => rooms::read_room(&read).map(Write::Room),
         fields::MEMBERS => rooms::read_member(&read).map(Write::RoomMember),
+        fields::SHARDS => shards::read(&read).map(Write::Shards),
         _ => read_sends(&read),
     }
 }

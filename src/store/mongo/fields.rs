@@ -28,6 +28,8 @@ pub(super) const LINKS: &str = "links";
 pub(super) const ROOMS: &str = "rooms";
 /// The members of rooms.
 pub(super) const MEMBERS: &str = "members";
+/// Which servers hold which part of the history.
+pub(super) const SHARDS: &str = "shards";
 /// Exports to other clusters.
 pub(super) const EXPORTS: &str = "exports";
 /// Messages of a snapshot that will replace all others.
@@ -38,8 +40,8 @@ pub(super) const INCOMING_EXPORTS: &str = "incoming_exports";
 pub(super) const INCOMING_STATE: &str = "incoming_state";
 
 /// Collections of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [&str; 9] =
-    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS];
+pub(super) const SMALL: [&str; 10] =
+    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS, SHARDS];
 
 /// In every document: the number of the write that changed it last. See `fence`.
 pub(super) const WRITTEN: &str = "written";

@@ -4,12 +4,12 @@
 use super::db::Db;
 use super::exports;
 use super::fence;
-use super::fields::{EXPORTS, FieldReader, HASHES, MESSAGES, WRITTEN, int};
+use super::fields::{EXPORTS, FieldReader, HASHES, MESSAGES, WRITTEN, int, ints};
 use super::messages::{self, MessagePosition};
-use super::retention::are_removed;
+use super::retention::may_be_partial;
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
-use crate::chat::message::{KIND_EDIT, Run};
+use crate::chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use crate::chat::search::Pattern;
 use crate::chat::write::SentIndex;
 use crate::store::record::{Row, Table};
@@ -25,6 +25,8 @@ use std::collections::BTreeMap;
 const MESSAGE_BYTES: usize = 100;
 /// Maximum number of edits that are found at a time.
 const EDITS: u32 = 1 << 20;
+/// Maximum number of messages or log entries that one query names.
+const NAMED: usize = 1000;
 
 /// Selects the valid documents of history.
 #[derive(Clone, Copy, Debug)]
@@ -92,13 +94,13 @@ pub(super) async fn history(
         Ok(page) => return Ok((page, cut)),
         Err(error) => error,
     };
-    // The page ends before a value that is partly removed, or begins after it.
+    // The page ends before a value that is partly removed or copied, or begins after it.
     let parts: Vec<_> = found.chunk_by(|a, b| a.get("first") == b.get("first")).collect();
     let mut whole = 0;
     for value in parts {
         if messages::runs(value).is_ok() {
             whole += value.len();
-        } else if !are_removed(db, value).await? {
+        } else if !may_be_partial(db, value).await? {
             break;
         } else if let (0, Some(last)) = (whole, value.last()) {
             let rest = (messages::place(last)?.seq + 1, to);
@@ -217,14 +219,14 @@ fn literal(c: char) -> String {
     }
 }
 
-/// The commit time of a message, in milliseconds of UNIX time; `None` if there is no such message.
+/// The commit time of the first stored message of `from..=to`, in milliseconds of UNIX time.
 pub(super) async fn time_of(
     db: &Db,
     conversation: ConversationId,
-    seq: u64,
+    seqs: (u64, u64),
 ) -> Result<Option<u64>, StoreError> {
-    let id = doc! { "_id": messages::key(conversation, seq) };
-    let found = db.one(MESSAGES, id, doc! {}).await?;
+    let ids = doc! { "_id": messages::keys(conversation, seqs) };
+    let found = db.one(MESSAGES, ids, doc! { "_id": 1 }).await?;
     found.map(|document| Ok(messages::alone(&document)?.at_ms)).transpose()
 }
 
@@ -301,25 +303,72 @@ pub(super) async fn edits(
     counts: Counts,
     edited: &[MessageId],
 ) -> Result<Vec<EditPlace>, StoreError> {
-    let ids: Vec<String> = edited.iter().map(ToString::to_string).collect();
-    let filter = doc! { "refers_to": { "$in": &ids }, "kind": int(KIND_EDIT.into()) };
-    let found = db.some(MESSAGES, &filter, None, &doc! {}, EDITS).await?;
-    let mut all = Vec::new();
-    for document in found.iter().filter(|document| counts.includes(document)) {
-        let MessagePosition { entry, conversation, seq, .. } = messages::place(document)?;
-        let edit = messages::alone(document)?.bodies.into_iter().next();
-        let message = edit.and_then(|body| body.refers_to).filter(|_| entry <= counts.upto);
-        all.extend(message.map(|message| EditPlace { message, conversation, seq }));
-    }
-    let filter = doc! { exports::WRITTEN_IDS: { "$in": ids } };
-    let found = db.some(EXPORTS, &filter, None, &doc! {}, EDITS).await?;
-    for document in found.iter().filter(|document| counts.includes(document)) {
-        let place = exports::place(document)?;
-        let (conversation, seq) = (place.conversation(), place.position);
-        let here = exports::written(document, edited).filter(|_| place.entry <= counts.upto);
-        all.extend(here.map(|message| EditPlace { message, conversation, seq }));
+    let mut all = changes(db, counts, edited, KIND_EDIT).await?;
+    for ids in edited.chunks(NAMED) {
+        let filter = doc! { exports::WRITTEN_IDS: one_of(ids) };
+        let found = db.some(EXPORTS, &filter, None, &doc! {}, EDITS).await?;
+        for document in found.iter().filter(|document| counts.includes(document)) {
+            let place = exports::place(document)?;
+            let (conversation, seq) = (place.conversation(), place.position);
+            let here = exports::written(document, ids).filter(|_| place.entry <= counts.upto);
+            all.extend(here.map(|message| EditPlace { message, conversation, seq }));
+        }
     }
     Ok(all)
+}
+
+/// See [`crate::store::Store::deletions`].
+pub(super) async fn deletions(
+    db: &Db,
+    counts: Counts,
+    deleted: &[MessageId],
+) -> Result<Vec<EditPlace>, StoreError> {
+    changes(db, counts, deleted, KIND_DELETION).await
+}
+
+fn one_of(ids: &[MessageId]) -> Document {
+    doc! { "$in": ids.iter().map(ToString::to_string).collect::<Vec<_>>() }
+}
+
+/// Finds the bodies of one kind that refer to these messages.
+async fn changes(
+    db: &Db,
+    counts: Counts,
+    changed: &[MessageId],
+    kind: u32,
+) -> Result<Vec<EditPlace>, StoreError> {
+    let mut all = Vec::new();
+    for ids in changed.chunks(NAMED) {
+        let filter = doc! { "refers_to": one_of(ids), "kind": int(kind.into()) };
+        let found = db.some(MESSAGES, &filter, None, &doc! {}, EDITS).await?;
+        for document in found.iter().filter(|document| counts.includes(document)) {
+            let MessagePosition { entry, conversation, seq, .. } = messages::place(document)?;
+            let body = messages::alone(document)?.bodies.into_iter().next();
+            let message = body.and_then(|body| body.refers_to).filter(|_| entry <= counts.upto);
+            all.extend(message.map(|message| EditPlace { message, conversation, seq }));
+        }
+    }
+    Ok(all)
+}
+
+/// See [`crate::store::Store::exports_of`].
+pub(super) async fn exports_of(
+    db: &Db,
+    counts: Counts,
+    entries: &[u64],
+) -> Result<Vec<Row>, StoreError> {
+    let mut rows = Vec::new();
+    for entries in entries.chunks(NAMED) {
+        let filter = doc! { "entry": { "$in": ints(entries), "$lte": int(counts.upto) } };
+        let (found, _) = counts.find(db, EXPORTS, filter, "entry", |_| false).await?;
+        for documents in exports::by_link(found)?.values() {
+            for row in documents.chunk_by(|a, b| a.get("first") == b.get("first")) {
+                rows.extend(exports::rows(row)?);
+            }
+        }
+    }
+    rows.retain(|row| row.table == Table::Exports);
+    Ok(rows)
 }
 
 /// See [`crate::store::Store::hash_at`].
@@ -405,7 +454,7 @@ async fn pages(
         for (conversation, documents) in messages::by_conversation(documents)? {
             if Some((entry, conversation)) > after {
                 let rows = messages::rows(&documents, entry);
-                let is_gone = rows.is_err() && are_removed(db, &documents).await?;
+                let is_gone = rows.is_err() && may_be_partial(db, &documents).await?;
                 all.insert((entry, conversation), if is_gone { Vec::new() } else { rows? });
             }
         }

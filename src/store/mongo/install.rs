@@ -177,7 +177,7 @@ impl Flush {
             fence::sweep(&self.db, collection, doc! {}, before).await?;
         }
         match installing.how {
-            Install::Replace => self.replace_messages(installing.imported, &names).await?,
+            Install::Replace => self.replace_messages(installing, &names).await?,
             Install::InPlace => self.place_imported(&names).await?,
         }
         // All messages are in place only now.
@@ -234,10 +234,16 @@ impl Flush {
         Ok(counts)
     }
 
-    /// Replaces all messages and exports with those of the snapshot, written since `since`.
-    async fn replace_messages(&self, since: u64, names: &Directory) -> Result<(), StoreError> {
+    /// Replaces all messages and exports with those of the snapshot, also those that were copied
+    /// from other servers while it arrived.
+    async fn replace_messages(
+        &self,
+        installing: &Installing,
+        names: &Directory,
+    ) -> Result<(), StoreError> {
+        let since = installing.imported;
         for collection in [MESSAGES, EXPORTS, HASHES] {
-            fence::sweep(&self.db, collection, doc! {}, since).await?;
+            fence::sweep(&self.db, collection, doc! {}, installing.staged).await?;
         }
         let put = |page: Vec<Document>| async move {
             let named = page.into_iter().map(|document| named(document, names));

@@ -61,6 +61,11 @@ pub(super) fn key(conversation: ConversationId, seq: u64) -> String {
     format!("{:016x}:{seq:020}", conversation.0)
 }
 
+/// Matches the `_id`s of the messages `from..=to`.
+pub(super) fn keys(conversation: ConversationId, (from, to): (u64, u64)) -> Document {
+    doc! { "$gte": key(conversation, from), "$lte": key(conversation, to) }
+}
+
 /// The fields that [`put_body`] writes.
 const BODY: [&str; 5] = ["text", "kind", "data", "note", "refers_to"];
 

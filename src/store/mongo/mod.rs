@@ -30,6 +30,7 @@ mod read;
 mod retention;
 mod rooms;
 mod schema;
+mod shards;
 mod space;
 mod state;
 #[cfg(test)]
@@ -45,7 +46,8 @@ pub(crate) use super::location::DatabaseLocation;
 pub(crate) use aside::{copy_aside, is_empty, move_aside, remove};
 pub(super) use inspect::open_stopped;
 
-use super::deletions::{Cleared, Received, carry_out, changes_in, changes_in_rows};
+use super::deletions::{Cleared, carry_out, changes_in, changes_in_rows};
+use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, NewestMatches, Page};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
@@ -199,6 +201,18 @@ impl Mongo {
     }
 }
 
+/// Repeats a read that finds damage: it may have met a row that was being copied, in a slot that
+/// became complete meanwhile.
+async fn confirmed<T, F>(read: impl Fn() -> F) -> Result<T, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    match read().await {
+        Err(StoreError::Corrupt(_)) => read().await,
+        result => result,
+    }
+}
+
 /// Adds values that are not flushed yet, until the page is full.
 fn extend(page: &mut Vec<(u64, Bytes)>, newer: Vec<(u64, Bytes)>, max_bytes: usize) {
     let mut bytes: usize = page.iter().map(|(_, value)| value.len()).sum();
@@ -332,6 +346,11 @@ impl Store for Mongo {
         self.flush.state.checkpoint()
     }
 
+    /// A commit does not wait for this node's log, but the flush does.
+    fn durably_applied(&self) -> u64 {
+        self.flush.state.flushed().unwrap_or(0)
+    }
+
     async fn commit(
         &self,
         checkpoint: Checkpoint,
@@ -365,7 +384,8 @@ impl Store for Mongo {
         let (mut page, more) = match upto {
             Some(upto) if from <= to => {
                 let (db, counts) = (&self.flush.db, self.flush.counts(upto));
-                history::history(db, counts, conversation, (from, to), max_bytes).await?
+                confirmed(|| history::history(db, counts, conversation, (from, to), max_bytes))
+                    .await?
             }
             _ => (Vec::new(), false),
         };
@@ -404,7 +424,7 @@ impl Store for Mongo {
                 history::find(db, counts, conversation, seqs, probe, max_bytes).await?;
             matches.add(runs);
             matches.begin_at(first);
-            at_ms = history::time_of(db, conversation, first).await?.unwrap_or(at_ms);
+            at_ms = history::time_of(db, conversation, (first, flushed_to)).await?.unwrap_or(at_ms);
         }
         Ok(matches.finish(at_ms))
     }
@@ -456,6 +476,26 @@ impl Store for Mongo {
         }
     }
 
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+        let (flushed, mut all) = self.flush.state.deletions(messages);
+        if let Some(upto) = flushed {
+            all.extend(
+                history::deletions(&self.flush.db, self.flush.counts(upto), messages).await?,
+            );
+        }
+        Ok(all)
+    }
+
+    async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
+        self.flush.state.persist().await?;
+        match self.flush.state.flushed() {
+            Some(upto) => {
+                history::exports_of(&self.flush.db, self.flush.counts(upto), entries).await
+            }
+            None => Ok(Vec::new()),
+        }
+    }
+
     async fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
         match self.flush.state.hash_at(index) {
             Some(hash) => Ok(Some(hash)),
@@ -473,7 +513,7 @@ impl Store for Mongo {
         self.flush.state.persist().await?;
         let Some(flushed) = self.flush.state.flushed() else { return Ok(None) };
         let counts = self.flush.counts(upto.min(flushed));
-        history::export(&self.flush.db, counts, after, max_bytes).await
+        confirmed(|| history::export(&self.flush.db, counts, after, max_bytes)).await
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {
@@ -488,13 +528,17 @@ impl Store for Mongo {
 
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
         let _rewriting = self.upkeep().install().await;
-        let (_, cleared) = carry_out(self, &self.received.take(), Vec::new()).await?;
+        let cleared = self.received.finish(self, &state).await?;
         self.clear(&cleared).await?;
         self.flush.install(&self.importing, checkpoint, &state).await
     }
 
     fn upkeep(&self) -> &Upkeep {
         &self.upkeep
+    }
+
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        self.flush.adopt(&rows).await
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {

@@ -61,12 +61,12 @@ struct Portion {
 /// Where a read continues: at this value of the ordering field, without the documents already seen.
 /// They are remembered by `_id`, not counted, because documents may be deleted meanwhile.
 #[derive(Default)]
-struct Next {
+struct ResumePoint {
     value: Option<Bson>,
     seen: Vec<Bson>,
 }
 
-impl Next {
+impl ResumePoint {
     fn filter(&self, filter: &Document, by: &str) -> Document {
         let mut filter = filter.clone();
         if let Some(value) = &self.value {
@@ -104,7 +104,7 @@ impl Db {
         by: &str,
         mut until: impl FnMut(&Document) -> bool + Send,
     ) -> Result<(Vec<Document>, bool), StoreError> {
-        let (mut found, mut next, mut count) = (Vec::new(), Next::default(), FIRST);
+        let (mut found, mut next, mut count) = (Vec::new(), ResumePoint::default(), FIRST);
         loop {
             let portion = self.portion(collection, &filter, by, &next, count).await?;
             let all = portion.documents.len() < portion.asked;
@@ -132,7 +132,7 @@ impl Db {
         collection: &str,
         filter: &Document,
         by: &str,
-        next: &Next,
+        next: &ResumePoint,
         count: usize,
     ) -> Result<Portion, StoreError> {
         self.catch_up().await?;
@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_portion_follows_the_speed_of_the_line() {
+    fn batch_size_follows_the_speed_of_the_connection() {
         let pace = Pace::default();
         pace.learn(BYTES, Duration::from_secs(2));
         assert_eq!(pace.bytes(), BYTES / 4);
@@ -248,9 +248,9 @@ mod tests {
     }
 
     #[test]
-    fn a_read_goes_on_behind_what_has_arrived() {
+    fn a_read_resumes_after_the_last_document() {
         let filter = doc! { "entry": { "$gt": 3, "$lte": 9 }, "kind": 1 };
-        let mut next = Next::default();
+        let mut next = ResumePoint::default();
         assert_eq!(next.filter(&filter, "entry"), filter);
         for (id, entry) in [(1, 4), (2, 5), (3, 5)] {
             assert!(next.pass(&doc! { "_id": id, "entry": entry }, "entry"));

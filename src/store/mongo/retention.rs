@@ -1,28 +1,47 @@
-//! Deletes the documents of messages that retention has removed.
+//! Deletes the documents of messages that retention has removed, or that other servers hold now.
 
 use super::db::Db;
-use super::fields::{CONVERSATIONS, FieldReader, MESSAGES, ROOMS};
+use super::fields::{CONVERSATIONS, FieldReader, MESSAGES, ROOMS, WRITTEN, int};
 use super::flush::Flush;
-use super::{fence, messages, space};
+use super::{fence, messages, shards, space};
+use crate::store::retention::Extent;
 use crate::store::{Removal, StoreError};
 use mongodb::bson::{Document, doc};
 
 impl Flush {
     /// See [`crate::store::Store::remove`]. Exports are found by their messages, so these go last.
     pub(super) async fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
-        // The conversation's document must have the cut first, see `are_removed`.
+        // The documents of the state must have the cut or release first, see `may_be_partial`.
+        self.state.persist().await?;
         drop(self.names.lock().await);
         self.clear(&removal.cleared).await?;
-        let (id, upto) = removal.range;
-        let range = doc! { "$gte": messages::key(id, 0), "$lte": messages::key(id, upto) };
-        fence::sweep(&self.db, MESSAGES, doc! { "_id": range }, self.lease.number()).await
+        let number = self.lease.number();
+        match removal.extent {
+            Extent::Upto(id, upto) => {
+                let filter = doc! { "_id": messages::keys(id, (0, upto)) };
+                fence::sweep(&self.db, MESSAGES, filter, number).await
+            }
+            Extent::Spans { conversation, ref spans, applied } => {
+                let filter = |seqs: &(u64, u64)| {
+                    doc! {
+                        "_id": messages::keys(conversation, *seqs),
+                        "entry": { "$lte": int(applied) }, WRITTEN: fence::before(number),
+                    }
+                };
+                self.db.delete(MESSAGES, spans.iter().map(filter).collect()).await
+            }
+        }
     }
 }
 
-/// Whether retention has removed these messages of a conversation, which are in order of seq. Some
-/// may be missing then: their deletion is not atomic, and a late write can restore a part.
-pub(super) async fn are_removed(db: &Db, documents: &[Document]) -> Result<bool, StoreError> {
+/// Whether the row of these messages, which are in order of seq, is cut off or outside the complete
+/// slots. Some may be missing then: neither deleting nor copying them is atomic, and a late write
+/// can restore a part.
+pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bool, StoreError> {
     let Some(last) = documents.last().map(messages::place).transpose()? else { return Ok(false) };
+    if !shards::complete_slots(db).await?.touches(last.conversation, (last.first, last.seq)) {
+        return Ok(true);
+    }
     for collection in [CONVERSATIONS, ROOMS] {
         let id = doc! { "_id": last.conversation.to_string() };
         if let Some(document) = &db.one(collection, id, doc! {}).await? {

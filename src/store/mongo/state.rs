@@ -3,15 +3,16 @@
 //! are restored from the log.
 
 use super::lease::End;
-use crate::chat::ids::{ConversationId, DeviceId, Group};
+use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
 use crate::limits::{STORE_BACKLOG, STORE_BACKLOG_BYTES};
-use crate::store::StoreError;
+use crate::store::deletions::{Change, ChangeKind, changes_in, of_kind};
 use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::{EditPlace, StoreError};
 use crate::wire::stored;
 use bytes::Bytes;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{Notify, watch};
 
@@ -216,6 +217,23 @@ impl StateWriter {
             (row.device, row.group) == (device, group)
                 && (row.first_number..=row.last_number).contains(&number)
         })
+    }
+
+    /// Returns the log index up to which the database is valid, and the backlog's deletions of
+    /// these messages.
+    pub(super) fn deletions(&self, messages: &[MessageId]) -> (Option<u64>, Vec<EditPlace>) {
+        let messages: BTreeSet<&MessageId> = messages.iter().collect();
+        let inner = self.lock();
+        let changes: Vec<_> =
+            inner.backlog.iter().flat_map(|step| changes_in(&step.writes)).collect();
+        let found = of_kind(&changes, ChangeKind::Deletion)
+            .filter(|deletion| messages.contains(&deletion.message))
+            .map(|&Change { message, conversation, seq, .. }| EditPlace {
+                message,
+                conversation,
+                seq,
+            });
+        (inner.flushed.applied.map(|id| id.index), found.collect())
     }
 
     /// The hash after an entry of the backlog.

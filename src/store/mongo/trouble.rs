@@ -108,7 +108,7 @@ mod tests {
     use mongodb::bson::doc;
 
     #[test]
-    fn what_a_majority_does_not_have_yet_is_not_done() {
+    fn a_write_without_a_majority_is_not_done() {
         let late = doc! { "code": 64, "errmsg": "waiting for replication timed out" };
         let reply = doc! { "ok": 1.0, "writeConcernError": late };
         assert!(

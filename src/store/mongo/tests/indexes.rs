@@ -3,9 +3,11 @@
 
 use super::commands::watched;
 use crate::chat::ids::Group;
+use crate::chat::shards::Slots;
 use crate::store::Store;
 use crate::store::mongo::testing::Database;
-use crate::store::samples::{EAST, Sample, append, device, take, take_all};
+use crate::store::samples::{EAST, Sample, append, device, shed_all, take, take_all};
+use crate::store::shards::Adoption;
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, doc};
 use std::collections::BTreeMap;
@@ -93,6 +95,9 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         assert!(store.hash_at(last.index - 1).await.unwrap().is_some());
         let exported = store.export(None, u64::MAX, 1 << 20).await.unwrap().unwrap().0;
         store.load().await.unwrap();
+        let copy = store.history(room, 1, 99, 1 << 20).await.unwrap();
+        shed_all(&store, &sample, Slots::NONE).await;
+        assert!(Adoption::begin(&store).await.write(room, copy).await.unwrap());
 
         // An entry at the index of one left by an earlier process, a truncation, a purge and a
         // snapshot.

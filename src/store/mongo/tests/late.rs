@@ -19,7 +19,7 @@ const TRIES: u32 = 20;
 /// after newer ones, in the original order and in others.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn what_arrives_again_does_not_undo_what_is_newer() {
+async fn a_repeated_write_does_not_undo_a_newer_one() {
     for seed in 0..4 {
         let (database, line) = Database::behind_a_line();
         line.keep();
@@ -67,7 +67,7 @@ async fn unread(database: &Database) -> Vec<String> {
 /// Also tests snapshots, both those that extend a history and those that replace it.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn a_disturbed_line_changes_nothing() {
+async fn a_faulty_connection_changes_nothing() {
     for replaced in [false, true] {
         let story = Story::new(replaced).await;
         let seeds = (1..=SEEDS).map(|seed| disturbed(&story, seed));

@@ -9,3 +9,4 @@ mod late;
 mod owner;
 mod people;
 mod retention;
+mod shards;

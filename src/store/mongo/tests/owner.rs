@@ -25,7 +25,7 @@ async fn a_second_process_is_refused_while_the_first_is_alive() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn a_database_of_another_seat_or_cluster_is_refused() {
+async fn a_database_of_another_server_or_cluster_is_refused() {
     let database = Database::fresh();
     let store = database.open(1).await.unwrap();
     let mut identity = store.identity();

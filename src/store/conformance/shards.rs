@@ -1,0 +1,207 @@
+//! Stores that hold a part of the history, compared with one that has all of it.
+//! Cases that count on removed rows calm the connection, since a late insert restores documents.
+
+use super::deletions::check;
+use super::search::probe;
+use super::{StoreKind, catch_up, exported, same};
+use crate::chat::ids::ConversationId;
+use crate::chat::message::Body;
+use crate::chat::shards::{RANGE_MESSAGES, Slot, Slots, slot_of};
+use crate::store::memory::Memory;
+use crate::store::record::{Row, Table};
+use crate::store::samples::{Sample, SampleEntry, device, shed_all, take, take_all, texts};
+use crate::store::shards::{Adoption, Shed, filter_page, shed};
+use crate::store::{Removals, Store, Sweeper};
+use bytes::Bytes;
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+use std::sync::Arc;
+
+/// A store with some slots, and one with all.
+struct Pair {
+    part: Arc<dyn Store>,
+    full: Memory,
+    kept: Slots,
+}
+
+impl Pair {
+    async fn new(place: &StoreKind, kept: Slots) -> Self {
+        Self { part: place.open().await, full: Memory::new(2), kept }
+    }
+
+    async fn take(&self, steps: Vec<SampleEntry>) {
+        for step in steps {
+            take(&*self.part, step.clone().kept(self.kept)).await.unwrap();
+            take(&self.full, step).await.unwrap();
+        }
+    }
+
+    async fn expected(&self) -> Vec<Row> {
+        filter_page(&self.full, self.kept, true, exported(&self.full, None).await).await.unwrap()
+    }
+}
+
+async fn values(store: &dyn Store, id: ConversationId) -> Vec<(u64, Bytes)> {
+    store.history(id, 1, u64::MAX, usize::MAX).await.unwrap()
+}
+
+async fn firsts(store: &dyn Store, id: ConversationId) -> Vec<u64> {
+    values(store, id).await.into_iter().map(|(first, _)| first).collect()
+}
+
+pub(super) async fn a_history_with_gaps_is_read(place: &StoreKind) {
+    let (pair, mut sample) = (Pair::new(place, Slots::NONE).await, Sample::new());
+    let id = sample.conversation();
+    pair.take(vec![sample.found(), sample.shard(Slots::NONE)]).await;
+    pair.take((0..5).map(|_| sample.send(&["disk", "full"])).collect()).await;
+    let some = values(&pair.full, id).await.into_iter().skip(1).step_by(2).collect();
+    assert!(Adoption::begin(&*pair.part).await.write(id, some).await.unwrap());
+    let store = place.reopen(pair.part).await;
+    assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
+    assert_eq!(store.durably_applied(), 6);
+    for (seqs, rows, matches, at_ms) in [
+        ((1, 10), &[3, 7][..], &[3, 7][..], 1003),
+        ((4, 7), &[3, 7], &[7], 1003),
+        ((5, 9), &[7], &[7], 1005),
+        ((5, 6), &[], &[], 0),
+    ] {
+        let page = store.history(id, seqs.0, seqs.1, 1 << 20).await.unwrap();
+        assert_eq!(page.iter().map(|(first, _)| *first).collect::<Vec<_>>(), rows);
+        let found = store.find(id, seqs, &probe("disk", None), 1 << 20).await.unwrap();
+        assert_eq!(found.runs.iter().map(|run| run.first_seq).collect::<Vec<_>>(), matches);
+        assert_eq!((found.from, found.at_ms), (seqs.0, at_ms));
+    }
+    for number in 1..=10 {
+        let found = store.sent_index(device(1), 0, number).await.unwrap();
+        assert_eq!(found.is_some(), [3, 4, 7, 8].contains(&number), "{number}");
+    }
+}
+
+pub(super) async fn copies_lose_what_was_deleted_since(place: &StoreKind) {
+    let (pair, mut sample) = (Pair::new(place, Slots::NONE).await, Sample::new());
+    pair.take(sample.secrets()).await;
+    let mut copies = Vec::new();
+    for (id, ..) in sample.state.histories() {
+        copies.push((id, values(&pair.full, id).await));
+    }
+    pair.take(sample.deletions()).await;
+    check(&*pair.part, &sample).await;
+    assert_eq!(pair.part.sent_index(device(1), 0, 1).await.unwrap(), None);
+    let store = place.reopen(pair.part).await;
+    let adoption = Adoption::begin(&*store).await;
+    for (id, values) in copies.iter().chain(&copies).cloned() {
+        assert!(adoption.write(id, values).await.unwrap());
+    }
+    same(&pair.full, &*store, &sample).await;
+}
+
+/// A row that is rebuilt from the log has the text of an edit that came after the deletion.
+#[tokio::test]
+async fn a_rebuilt_late_edit_loses_its_text() {
+    let (store, mut sample) = (Memory::new(1), Sample::new());
+    let mut steps = [sample.secrets(), sample.deletions()].concat();
+    let mut late = sample.send_bodies(vec![Body::edit("secret", sample.message(1))]);
+    let rows = late.rows.drain(..).filter(|row| row.table == Table::History);
+    let copy = rows.map(|row| (8, row.value)).collect();
+    steps.push(SampleEntry { writes: Vec::new(), ..late });
+    take_all(&store, steps).await;
+    assert!(Adoption::begin(&store).await.write(sample.conversation(), copy).await.unwrap());
+    let last = texts(values(&store, sample.conversation()).await).pop();
+    assert_eq!(last, Some((8, "deleted".into())));
+}
+
+pub(super) async fn copies_wait_for_their_entries_and_are_swept(place: &StoreKind) {
+    place.calm();
+    let (pair, mut sample) = (Pair::new(place, Slots::NONE).await, Sample::new());
+    let (store, id) = (&*pair.part, sample.conversation());
+    pair.take(vec![sample.found(), sample.shard(Slots::NONE), sample.send(&["old"])]).await;
+    take_all(&pair.full, vec![sample.send(&["new"]), sample.cut(|_, _| 1)]).await;
+    let (adoption, copy) = (Adoption::begin(store).await, values(&pair.full, id).await);
+    assert!(!adoption.write(id, copy.clone()).await.unwrap(), "not committed here");
+    catch_up(&pair.full, store, &sample, Slots::NONE).await;
+    assert!(!adoption.write(id, copy.clone()).await.unwrap(), "a snapshot came between");
+    assert_eq!(values(store, id).await, []);
+    let (mut sweeper, removals) = (Sweeper::default(), Removals::of(&sample.state));
+    assert!(sweeper.sweep(store, &removals).await.unwrap() && !sweeper.is_outdated(store));
+    assert!(Adoption::begin(store).await.write(id, copy).await.unwrap());
+    assert!(sweeper.is_outdated(store) && sweeper.sweep(store, &removals).await.unwrap());
+    assert_eq!(texts(values(store, id).await), [(2, "new".into())]);
+}
+
+pub(super) async fn rows_on_a_border_and_common_rows_are_not_shed(place: &StoreKind) {
+    const END: u64 = RANGE_MESSAGES;
+    place.calm();
+    let (store, mut sample) = (place.open().await, Sample::new());
+    let id = sample.conversation();
+    let second = Slots::from_iter([slot_of(id, END + 1)]);
+    take_all(&*store, vec![sample.found(), sample.shard(second), sample.send(&["a"])]).await;
+    sample.skip_to(END - 4);
+    let edit = Body::edit("c", sample.message(1));
+    let mut steps = vec![sample.send(&["b"]), sample.send_bodies(vec![edit]), sample.send(&["d"])];
+    steps.extend([sample.send(&["e", "f"]).kept(second), sample.send(&["g"]).kept(second)]);
+    take_all(&*store, steps).await;
+    let pin = store.upkeep().pin().await;
+    assert_eq!(shed(&*store, id, (1, END), second).await.unwrap(), Shed::Pinned);
+    drop(pin);
+    assert_eq!(firsts(&*store, id).await, [1, END - 3, END - 2, END - 1, END, END + 2]);
+    assert!(shed_all(&*store, &sample, second).await > 0);
+    assert_eq!(firsts(&*store, id).await, [END - 2, END, END + 2]);
+    assert_eq!(shed_all(&*store, &sample, second).await, 0);
+    assert_eq!(store.sent_index(device(1), 0, 1).await.unwrap(), None);
+    let rows = filter_page(&*store, second, false, exported(&*store, None).await).await.unwrap();
+    assert_eq!(rows.len(), 6, "two with their indexes");
+    shed_all(&*store, &sample, Slots::NONE).await;
+    assert_eq!(firsts(&*store, id).await, [END - 2]);
+    assert_eq!(exported(&*store, None).await.len(), 3);
+    let store = place.reopen(store).await;
+    assert_eq!(store.checkpoint(), sample.checkpoint);
+}
+
+pub(super) async fn a_part_equals_the_whole_while_slots_move(place: &StoreKind) {
+    place.calm();
+    moves(place, &mut StdRng::seed_from_u64(1), 4).await;
+}
+
+#[test]
+fn a_part_equals_the_whole_over_many_seeds() {
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    crate::chat::scripts::seeds(60, |rng| runtime.block_on(moves(&StoreKind::memory(), rng, 8)));
+}
+
+/// In each round the store gets other slots, and copies them while entries go on.
+async fn moves(place: &StoreKind, rng: &mut StdRng, rounds: u32) {
+    let (mut pair, mut sample) = (Pair::new(place, Slots::NONE).await, Sample::new());
+    pair.take(sample.secrets()).await;
+    pair.take(vec![sample.shard(Slots::NONE)]).await;
+    sample.skip_to(RANGE_MESSAGES - 6);
+    let mut sent = Vec::new();
+    for round in 0..rounds {
+        pair.kept = (0..=Slot::MAX).filter(|_| rng.random()).collect();
+        let mut copies = Vec::new();
+        for (id, last, _) in sample.state.histories() {
+            let ranges = crate::chat::shards::ranges((1, last));
+            for (from, to) in ranges.filter(|seqs| pair.kept.touches(id, *seqs)) {
+                copies.push((id, pair.full.history(id, from, to, usize::MAX).await.unwrap()));
+            }
+        }
+        let mut steps: Vec<_> = (0..8).flat_map(|_| sample.random(rng, &mut sent)).collect();
+        let missed = steps.split_off(rng.random_range(0..=steps.len()));
+        pair.take(steps).await;
+        take_all(&pair.full, missed).await;
+        catch_up(&pair.full, &*pair.part, &sample, pair.kept).await;
+        let store = &*pair.part;
+        for (id, values) in copies {
+            assert!(Adoption::begin(store).await.write(id, values).await.unwrap());
+        }
+        shed_all(store, &sample, pair.kept).await;
+        if round == rounds - 1 {
+            pair.take(vec![sample.cut(|_, last| last.saturating_sub(5))]).await;
+            for store in [store, &pair.full] {
+                let removals = Removals::of(&sample.state);
+                assert!(Sweeper::default().sweep(store, &removals).await.unwrap());
+            }
+        }
+        let own = filter_page(store, pair.kept, true, exported(store, None).await).await.unwrap();
+        assert_eq!(own, pair.expected().await, "round {round}");
+    }
+}

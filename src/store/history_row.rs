@@ -1,0 +1,73 @@
+//! A decoded row of the history, and the rows of the indexes that come and go with it.
+
+use super::record::{Row, Table};
+use super::tables::unreadable;
+use super::{StoreError, deletions};
+use crate::chat::ids::ConversationId;
+use crate::chat::message::Run;
+use crate::chat::shards::Slots;
+use crate::chat::write::{SentIndex, Write};
+use crate::wire::{WireError, stored};
+use bytes::Bytes;
+
+/// The messages of one log entry in one conversation.
+#[derive(Debug)]
+pub(super) struct HistoryRow {
+    pub index: u64,
+    pub conversation: ConversationId,
+    pub first: u64,
+    pub last: u64,
+    pub runs: Vec<Run>,
+}
+
+/// First and last seq of consecutive runs.
+pub(super) fn seqs_of(runs: &[Run]) -> (u64, u64) {
+    (runs.first().map_or(1, |run| run.first_seq), runs.last().map_or(0, Run::last_seq))
+}
+
+impl HistoryRow {
+    pub(super) fn decode(value: Bytes) -> Result<Self, StoreError> {
+        let (runs, index) = stored::decode_runs(value).map_err(unreadable)?;
+        let run = runs.first().ok_or_else(|| unreadable(WireError::Field("history value")))?;
+        let (first, last) = seqs_of(&runs);
+        Ok(Self { index, conversation: run.conversation, first, last, runs })
+    }
+
+    /// Decodes a page of [`super::Store::history`].
+    pub(super) fn decode_all(page: Vec<(u64, Bytes)>) -> Result<Vec<Self>, StoreError> {
+        page.into_iter().map(|(_, value)| Self::decode(value)).collect()
+    }
+
+    pub(super) fn touches(&self, slots: Slots) -> bool {
+        slots.touches(self.conversation, (self.first, self.last))
+    }
+
+    /// The row's key, and those by which it is found: by its entry, by send numbers, and by the
+    /// messages that it changes.
+    pub(super) fn keys(&self) -> Vec<(Table, Bytes)> {
+        let mut keys = vec![
+            (Table::History, stored::history_key(self.conversation, self.first)),
+            (Table::HistoryIndex, stored::history_index_key(self.index, self.conversation)),
+        ];
+        for run in &self.runs {
+            let last = SentIndex::of(run).last_number;
+            keys.push((Table::SentIndex, stored::sent_index_key(run.device, run.group, last)));
+            keys.extend(run.bodies.iter().zip(run.first_seq..).filter_map(|(body, seq)| {
+                let message = body.refers_to.filter(|_| body.is_change())?;
+                Some((Table::Edits, stored::edits_key(&message, run.conversation, seq)))
+            }));
+        }
+        keys
+    }
+
+    /// The rows with these keys. That of the history index is last, since it promises the others.
+    pub(super) fn encode(self) -> Vec<Row> {
+        let Self { index, conversation, runs, .. } = self;
+        let mut rows: Vec<Row> = deletions::index_rows(&deletions::changes(&runs)).collect();
+        for run in &runs {
+            rows.extend(stored::rows(index, &Write::SentIndex(SentIndex::of(run))));
+        }
+        rows.extend(stored::rows(index, &Write::History { conversation, runs }));
+        rows
+    }
+}

@@ -1,0 +1,85 @@
+//! Lets a store hold a part of the history: the rows that touch its slots, and the common ones.
+//! Every row that a store has is valid, also outside its slots.
+
+mod adoption;
+mod common;
+mod shedding;
+
+pub(crate) use adoption::Adoption;
+pub(super) use common::has_changes;
+pub(crate) use shedding::{Shed, shed};
+
+use super::history_row::{HistoryRow, seqs_of};
+use super::record::{Row, Table};
+use super::{Store, StoreError};
+use crate::chat::ids::ConversationId;
+use crate::chat::shards::Slots;
+use crate::chat::write::Write;
+use crate::wire::stored;
+use common::Exported;
+use std::collections::BTreeSet;
+
+/// Leaves out the history of one log entry that is neither in these slots nor common.
+pub(crate) fn keep(kept: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) {
+    if kept == Slots::ALL {
+        return;
+    }
+    let exported = Exported::of_entry(writes);
+    let dropped = writes.iter().filter_map(|write| {
+        let Write::History { conversation, runs } = write else { return None };
+        let stays = kept.touches(*conversation, seqs_of(runs)) || exported.is_common(runs);
+        (!stays).then_some(*conversation)
+    });
+    let dropped: BTreeSet<ConversationId> = dropped.collect();
+    if dropped.is_empty() {
+        return;
+    }
+    writes.retain(|write| match write {
+        Write::History { conversation, .. } => !dropped.contains(conversation),
+        Write::SentIndex(sent) => !dropped.contains(&sent.conversation),
+        _ => true,
+    });
+    rows.retain(|row| conversation_of(row).is_none_or(|id| !dropped.contains(&id)));
+}
+
+/// The rows in a page of [`Store::export`] that touch these slots, in their order. `with_common`
+/// adds the common rows and the exports.
+///
+/// # Errors
+/// The store or a row cannot be read.
+pub(crate) async fn filter_page(
+    store: &dyn Store,
+    slots: Slots,
+    with_common: bool,
+    mut rows: Vec<Row>,
+) -> Result<Vec<Row>, StoreError> {
+    if !with_common {
+        rows.retain(|row| conversation_of(row).is_some_and(|id| id.link().is_none()));
+    }
+    if slots == Slots::ALL {
+        return Ok(rows);
+    }
+    let values = rows.iter().filter(|row| row.table == Table::History);
+    let values = values.map(|row| HistoryRow::decode(row.value.clone()));
+    let mut dropped = values.collect::<Result<Vec<_>, _>>()?;
+    dropped.retain(|row| !row.touches(slots));
+    if with_common {
+        let exported = Exported::of_stored(store, &dropped).await?;
+        dropped.retain(|row| !exported.is_common(&row.runs));
+    }
+    let keys: BTreeSet<_> = dropped.iter().flat_map(HistoryRow::keys).collect();
+    rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
+    Ok(rows)
+}
+
+/// The conversation of a row of the history or its indexes.
+fn conversation_of(row: &Row) -> Option<ConversationId> {
+    Some(match row.table {
+        Table::History => stored::parse_history_key(&row.key).ok()?.0,
+        Table::HistoryIndex => stored::parse_history_index_key(&row.key).ok()?.1,
+        Table::SentIndex => {
+            stored::decode_sent_index(&row.key, row.value.clone()).ok()?.conversation
+        }
+        _ => return None,
+    })
+}
