@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn who_finds_no_room_waits_longer_until_it_is_let_in() {
+    fn a_busy_server_lengthens_the_backoff_until_login() {
         let mut backoff = Backoff::default();
         backoff.find(true);
         assert_eq!([1.0; 4].map(|most| backoff.next(most)), [1600, 3200, 4000, 4000]);

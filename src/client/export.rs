@@ -115,7 +115,7 @@ struct Scope {
     id: ConversationId,
     /// Seq of the first message that the user may see.
     visible_from: u64,
-    /// The other user, if it is no room.
+    /// The other user, in a direct conversation.
     other: Option<FoundUser>,
 }
 

@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_goes_at_once_and_the_rest_together() {
+    fn the_first_marker_is_sent_at_once_and_later_ones_are_batched() {
         let mut marks = Marks::default();
         marks.want(C, 1, 0);
         assert_eq!(sent(&mut marks, 1000), Some((1, 0)));
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_server_never_confirmed_is_sent_on_the_next_connection() {
+    fn unconfirmed_markers_are_sent_on_the_next_connection() {
         let mut marks = Marks::default();
         marks.want(C, 5, 5);
         assert_eq!(sent(&mut marks, 0), Some((5, 5)));

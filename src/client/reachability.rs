@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_died_does_not_make_the_others_less_worth() {
+    fn a_dead_server_does_not_count_against_other_addresses() {
         let told = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
         let mut reach = Reachability::default();
         reach.way(Some(told[0].clone()), told[1].clone(), &told);

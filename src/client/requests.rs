@@ -18,6 +18,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const IN_FLIGHT: usize = 8;
 /// Delay before a question is repeated that the server was too busy for, in milliseconds.
 const AGAIN_MS: u64 = 500;
+/// How often a question for history whose servers are down is repeated: they may be reconnecting.
+const UNAVAILABLE_RETRIES: u32 = 2;
 
 /// A question without an answer is repeated after this time, in milliseconds. A quorum read may
 /// take 5 s.
@@ -157,11 +159,19 @@ struct Asked {
     runs: Vec<Run>,
     /// Results received so far.
     found: BTreeSet<(ConversationId, u64)>,
+    /// How often it may still be repeated for unavailable history.
+    retries: u32,
 }
 
 impl Asked {
     const fn new(asker: Asker, question: Question) -> Self {
-        Self { asker, question, runs: Vec::new(), found: BTreeSet::new() }
+        Self {
+            asker,
+            question,
+            runs: Vec::new(),
+            found: BTreeSet::new(),
+            retries: UNAVAILABLE_RETRIES,
+        }
     }
 
     const fn is_search(&self) -> bool {
@@ -342,6 +352,13 @@ impl Requests {
                         Some(Reply::Gap(*conversation, Vec::new()))
                     }
                     (Refusal::Overloaded | Refusal::SearchBusy, ..) => {
+                        self.waiting.push_back((now + AGAIN_MS, asked));
+                        None
+                    }
+                    (Refusal::HistoryUnavailable, ..)
+                        if asked.retries > 0 && !asked.is_search() =>
+                    {
+                        let asked = Asked { retries: asked.retries - 1, ..asked };
                         self.waiting.push_back((now + AGAIN_MS, asked));
                         None
                     }

@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_condition_is_a_word() {
+    fn terms_other_than_filters_are_search_words() {
         for (text, words) in [
             ("http://x error:5", &["http://x", "error:5"][..]),
             (

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// Messages in flight are sent again if nothing is heard for this long, in milliseconds. Doubles
 /// with each repetition.
-const PATIENCE_MS: u64 = 2000;
+const RESEND_MS: u64 = 2000;
 /// Upper limit of that time, in milliseconds.
-const PATIENCE_MAX_MS: u64 = 8000;
+const RESEND_MAX_MS: u64 = 8000;
 /// A gap that is reported again within this time stems from frames that were already on their way.
 /// In milliseconds.
 const SAME_GAP_MS: u64 = 500;
@@ -68,7 +68,7 @@ impl Sends {
             window: None,
             paused_until: 0,
             progress_at: 0,
-            time_limit: PATIENCE_MS,
+            time_limit: RESEND_MS,
             gap: None,
         }
     }
@@ -125,7 +125,7 @@ impl Sends {
         }
         self.window = Some((u64::from(window.max(1)), bytes as usize));
         self.paused_until = 0;
-        self.time_limit = PATIENCE_MS;
+        self.time_limit = RESEND_MS;
         self.gap = None;
         self.rewind(now);
     }
@@ -272,7 +272,7 @@ impl Sends {
         }
         self.next = self.next.max(self.acked + 1);
         self.progress_at = now;
-        self.time_limit = PATIENCE_MS;
+        self.time_limit = RESEND_MS;
         if let Outcome::Accepted { conversation, at_ms } = outcome.outcome
             && count > 0
         {
@@ -299,7 +299,7 @@ impl Sends {
     /// Resends messages that have been in flight for too long.
     pub(super) fn tick(&mut self, now: u64) {
         if self.next > self.acked + 1 && now >= self.progress_at + self.time_limit {
-            self.time_limit = (self.time_limit * 2).min(PATIENCE_MAX_MS);
+            self.time_limit = (self.time_limit * 2).min(RESEND_MAX_MS);
             self.rewind(now);
         }
     }

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn it_goes_anywhere_but_where_it_was_and_spares_the_leader_at_first() {
+    fn selection_avoids_the_lost_server_and_at_first_the_leader() {
         let mut next = next(4, Some(1));
         assert_eq!(next.choose(5, 0), None, "it has a server");
         next.lost(1000);
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_never_let_in_goes_past_the_leader_in_turn_with_asking() {
+    fn a_new_client_alternates_between_followers_and_discovery() {
         let mut fresh = ServerSelector::default();
         assert_eq!(fresh.choose(5, 0), None, "it knows nobody");
         let all = next(3, None).servers;
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_asked_while_servers_are_there_and_have_no_room() {
+    fn busy_servers_do_not_trigger_discovery() {
         let mut full = next(3, Some(1));
         full.lost(1000);
         full.crowded(1000);
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_alone_is_not_spared_and_without_others_somebody_is_asked() {
+    fn a_lone_leader_is_used_and_discovery_is_the_last_resort() {
         let mut two = next(2, Some(1));
         two.lost(0);
         assert_eq!(chosen_nodes(&mut two, 0), BTreeSet::from([1]));

@@ -24,6 +24,8 @@ pub(crate) struct Answer {
     pub seqs: Vec<(ConversationId, u64)>,
     /// In order of seq, one for each message.
     pub runs: Vec<Run>,
+    /// There are none, because the servers that hold them do not answer.
+    pub is_unavailable: bool,
 }
 
 /// A place in a history.

@@ -6,6 +6,8 @@ use super::events::Events;
 use super::log_size::LogSize;
 use super::peers::{Mesh, Resolver};
 use super::presence::PresenceInbox;
+use super::requests::RequestInbox;
+use super::snapshot_source::SnapshotSource;
 use super::state_machine::{Applied, StateMachine};
 use super::stop::StopSignal;
 use super::timing::Timing;
@@ -22,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
@@ -33,7 +35,7 @@ pub(super) const LEASE: Duration = Duration::from_millis(1500);
 const REMOVED_PEER_TIME: Duration = Duration::from_secs(1);
 
 /// The node ID that a Raft ID belongs to.
-pub(super) fn node_id_of(raft_id: u64) -> u32 {
+pub(crate) fn node_id_of(raft_id: u64) -> u32 {
     u32::try_from(raft_id % 1000).unwrap_or_default()
 }
 
@@ -64,7 +66,11 @@ pub(super) struct NodeContext {
     /// How long this leader's entries take from the queue until they are applied.
     pub commits: Timing,
     pub conditions: Conditions,
+    /// Signals changes of the status that neither openraft nor the mesh reports.
+    pub status_changed: Notify,
     pub presence: PresenceInbox,
+    pub snapshot_source: OnceLock<Box<dyn SnapshotSource>>,
+    pub requests: RequestInbox,
     raft_id: AtomicU64,
     admitted: AtomicBool,
     mesh: Mutex<Option<Mesh>>,
@@ -110,7 +116,10 @@ impl NodeContext {
             syncs: Timing::new("rustchat_storage_fsync_duration_seconds"),
             commits: Timing::new("rustchat_raft_commit_duration_seconds"),
             conditions: Conditions::default(),
+            status_changed: Notify::new(),
             presence: PresenceInbox::default(),
+            snapshot_source: OnceLock::new(),
+            requests: RequestInbox::default(),
             mesh: Mutex::new(None),
             raft: OnceLock::new(),
             running: watch::Sender::new(false),
@@ -177,6 +186,7 @@ impl NodeContext {
     /// Notes that the leader was heard just now.
     pub(super) fn note_leader_heard(&self) {
         *self.leader_heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        self.status_changed.notify_one();
     }
 
     /// Time since the leader was last heard.
@@ -251,6 +261,7 @@ impl NodeContext {
             }
         }
         self.pre_votes.fetch_add(1, Ordering::Relaxed);
+        self.status_changed.notify_one();
         Round(&self.pre_votes)
     }
 
@@ -275,7 +286,9 @@ impl NodeContext {
 
     /// Drains this node, or ends the drain. Returns whether that changes anything.
     pub(super) fn set_draining(&self, draining: bool) -> bool {
-        self.draining.swap(draining, Ordering::Relaxed) != draining
+        let before = self.draining.swap(draining, Ordering::Relaxed);
+        self.status_changed.notify_one();
+        before != draining
     }
 
     /// Whether the effective membership is committed.

@@ -9,7 +9,7 @@ use super::types::StopReason;
 use crate::chat::ids::ClusterId;
 use crate::store::Store;
 use crate::wire;
-use crate::wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT};
+use crate::wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT, REQUESTS};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
         PeerHello {
             min: wire::PEER_VERSION,
             max: wire::PEER_VERSION,
-            features: PRESENCE,
+            features: PRESENCE | REQUESTS,
             format: config.format,
             // The data may belong to another cluster. Without the ID, the others judge it by the
             // rest of the hello.
@@ -114,7 +114,7 @@ fn check_generation(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRe
     }
     if generation > theirs.generation {
         return Err(HelloRefusal::stale_data(format!(
-            "generation_mismatch: node {node_id} is of generation {} of the cluster, which was \
+            "generation_mismatch: server {node_id} is of generation {} of the cluster, which was \
              recovered without it and is in generation {generation}: {REJOIN_HINT}",
             theirs.generation
         )));
@@ -125,7 +125,7 @@ fn check_generation(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRe
         theirs.generation
     );
     ctx.stop.stop(StopReason::Refused(text));
-    Err(format!("this node is of generation {generation} of the cluster, and stops").into())
+    Err(format!("this server is of generation {generation} of the cluster, and stops").into())
 }
 
 /// Checks the other server's data directory against the membership in the log.
@@ -136,7 +136,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
         // Until the membership has an incarnation, the first one that was seen counts.
         return match member.incarnation.or_else(|| ctx.seen_peers(theirs.raft_id)) {
             Some(known) if known != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
-                "the data directory of node {node_id} is not the one that it joined the cluster \
+                "the data directory of server {node_id} is not the one that it joined the cluster \
                  with: {REJOIN_HINT}"
             ))),
             _ => Ok(()),
@@ -149,13 +149,13 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
     let newer = |(id, _): (&u64, _)| node_id_of(*id) == node_id && *id > theirs.raft_id;
     if membership.nodes().any(newer) {
         return Err(HelloRefusal::stale_data(format!(
-            "node {node_id} was replaced by a newer data directory than this one: {REJOIN_HINT}"
+            "server {node_id} was replaced by a newer data directory than this one: {REJOIN_HINT}"
         )));
     }
     // Only the leader is sure: others may not know of a newly added member yet.
     if ctx.leader() == Leader::ThisNode && Instant::now() >= ctx.removed_peer_deadline() {
         return Err(HelloRefusal::stale_data(format!(
-            "node {node_id} is no member any more; to make it one again, {REJOIN_HINT}"
+            "server {node_id} is no member any more; to make it one again, {REJOIN_HINT}"
         )));
     }
     Ok(())
@@ -228,5 +228,5 @@ fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusa
         theirs.acknowledged, theirs.node_id
     );
     ctx.stop.stop(StopReason::Refused(text));
-    Err("the data directory of this node was set back".into())
+    Err("the data directory of this server was set back".into())
 }

@@ -266,6 +266,11 @@ impl Inbound {
                 self.ctx.presence.push(from, payload);
                 Ok(Bytes::new())
             }
+            MessageKind::Read
+            | MessageKind::Bulk
+            | MessageKind::Export
+            | MessageKind::Progress
+            | MessageKind::Quarantine => Ok(self.ctx.requests.handle(kind, payload).await),
             MessageKind::Admit => {
                 let member = raft::decode_admit(payload)?;
                 Ok(self.admissions.ask(member).await.encode())

@@ -50,7 +50,7 @@ struct NodeParts {
     founding: Vec<Bytes>,
     format: Bytes,
     handler: Arc<dyn Handler>,
-    knocked: Arc<Notify>,
+    contacted: Arc<Notify>,
     mesh: Mesh,
     mesh_token: CancellationToken,
 }
@@ -89,13 +89,13 @@ impl Node {
         let (proposals, queue) = batching::queue();
         let (reader, rounds) = quorum_read::reader(Arc::clone(&ctx));
         let (admissions, upkeep) = membership::membership_task(Arc::clone(&ctx));
-        let knocked = Arc::new(Notify::new());
+        let contacted = Arc::new(Notify::new());
         let handler: Arc<dyn Handler> = Arc::new(Inbound::new(
             Arc::clone(&ctx),
             proposals.clone(),
             reader.clone(),
             admissions.clone(),
-            Arc::clone(&knocked),
+            Arc::clone(&contacted),
         ));
         let mesh_token = token.child_token();
         let mesh = lifecycle::connect(&ctx, &handler, mesh_token.clone())?;
@@ -114,7 +114,7 @@ impl Node {
         inner.spawn(conditions::transfer_when_full(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_raft(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_store(Arc::clone(&inner.ctx)));
-        let parts = NodeParts { machine, founding, format, handler, knocked, mesh, mesh_token };
+        let parts = NodeParts { machine, founding, format, handler, contacted, mesh, mesh_token };
         inner.tasks.spawn(Arc::clone(inner).run_to_end(parts));
         inner.tasks.close();
         Ok(node)
@@ -176,6 +176,11 @@ impl Node {
                 Some((machine.checkpoint(), machine.state_rows()))
             }
         }
+    }
+
+    /// Whether all members are connected and know this program's format, so that it begins soon.
+    pub(crate) fn all_know_format(&self) -> bool {
+        self.inner.ctx.all_know_format(self.inner.ctx.config.format)
     }
 
     /// Purges the log up to an applied entry soon, because it has text that must not be kept.
@@ -319,7 +324,7 @@ impl NodeInner {
 
     /// Runs until the node is stopped. Returns earlier only if the node cannot start.
     async fn run(&self, parts: NodeParts) {
-        let NodeParts { machine, founding, format, handler, knocked, mesh, mesh_token } = parts;
+        let NodeParts { machine, founding, format, handler, contacted, mesh, mesh_token } = parts;
         let ctx = &self.ctx;
         self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh.clone()));
         let belongs = if ctx.config.rejoin {
@@ -327,7 +332,7 @@ impl NodeInner {
         } else if ctx.config.doubted {
             data_check::wait(ctx).await.map_err(|e| drop(ctx.stop.stop_for_store(e)))
         } else {
-            lifecycle::join_cluster(ctx, &knocked)
+            lifecycle::join_cluster(ctx, &contacted)
                 .await
                 .map_err(|e| drop(ctx.stop.stop_for_store(e)))
         };

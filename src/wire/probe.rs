@@ -169,7 +169,7 @@ mod tests {
     const WORDS: [&str; 6] = ["disk", "Disk full", "the RÉSUMÉ", "resume", "日本", ""];
 
     #[test]
-    fn what_is_found_is_what_decoding_everything_finds() {
+    fn probing_finds_the_same_as_full_decoding() {
         let mut space = String::new();
         let mut found = 0;
         seeds(2_000, |rng| {

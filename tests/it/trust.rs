@@ -53,7 +53,7 @@ fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
 }
 
 #[test]
-fn plain_and_encrypted_never_meet_halfway() {
+fn plain_and_tls_peers_refuse_each_other() {
     let mut plain = Cluster::setup().plain().start(1);
     let encrypted = Cluster::start(1);
     plain.leader();
@@ -87,7 +87,7 @@ fn a_server_with_keys_of_another_cluster_is_a_stranger_to_all() {
         let what = format!("server {node_id} says that it refuses the stranger");
         wait_until(SOON, &what, || {
             let log = cluster.node(node_id).wrote("log");
-            log.contains("does not prove to be of this cluster").then_some(())
+            log.contains("has no valid certificate of this cluster").then_some(())
         });
     }
     assert_eq!(cluster.node(3).wrote("out").matches("leads in term").count(), 0);
@@ -107,7 +107,7 @@ fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
     for node_id in [2, 3] {
         wait_until(SOON, "server 1 says whom it does not take for whom", || {
             let log = cluster.node(1).wrote("log");
-            log.contains(&format!("node {node_id} does not prove to be of this cluster"))
+            log.contains(&format!("server {node_id} has no valid certificate of this cluster"))
                 .then_some(())
         });
     }
@@ -153,7 +153,7 @@ fn pem_contents(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn who_calls_itself_by_a_known_name_is_told_nothing() {
+fn an_impostor_with_a_known_name_is_sent_nothing() {
     let (cluster, other) = (Cluster::start(1), Cluster::start(1));
     let plain = Cluster::setup().plain().start(1);
     for cluster in [&cluster, &other, &plain] {

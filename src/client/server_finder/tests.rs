@@ -45,7 +45,7 @@ fn the_latest_generation_counts_whoever_answers_last() {
 
 /// A restored, newly created or renamed cluster is not the known one.
 #[test]
-fn nobody_is_taken_in_place_of_the_known_cluster() {
+fn no_other_cluster_replaces_the_known_one() {
     let mut finder = of_west();
     for (other, standing) in [
         (signed(2, "west", 1), ClusterMatch::Instead),
@@ -94,7 +94,7 @@ fn a_server_that_was_named_may_be_of_another_cluster_but_not_of_a_stand_in() {
 }
 
 #[test]
-fn only_the_operators_word_under_the_clusters_own_key_makes_a_successor() {
+fn a_successor_must_be_declared_under_the_clusters_own_key() {
     let finder = of_west();
     let restored = Welcome {
         cluster: ClusterId([2; 16]),
@@ -123,7 +123,7 @@ fn only_the_operators_word_under_the_clusters_own_key_makes_a_successor() {
 }
 
 #[test]
-fn who_is_known_is_taken_and_who_only_says_so_is_not_heard() {
+fn the_known_cluster_is_chosen_and_impostors_are_ignored() {
     let mut finder = ServerFinder::default();
     finder.pins.add(WEST, "west", key(1)).unwrap();
     let genuine = signed(1, "west", 1);
@@ -186,7 +186,7 @@ fn only_another_cluster_than_ones_own_is_visited() {
 }
 
 #[test]
-fn what_is_remembered_of_home_says_nothing_about_where_one_is_a_guest() {
+fn the_saved_home_cluster_does_not_affect_the_choice_of_a_host_cluster() {
     let east = ClusterId([2; 16]);
     let mut finder = ServerFinder {
         bound: Some(east),

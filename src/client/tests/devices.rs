@@ -15,7 +15,7 @@ use std::sync::Barrier;
 const SOMEWHERE: Target = Target::Conversation(ConversationId(1));
 
 #[test]
-fn every_process_has_its_own_and_the_next_takes_the_first_free_one() {
+fn each_process_takes_the_first_free_device() {
     let state = tempfile::tempdir().unwrap();
     let take = || Device::take(state.path(), "alice", None).unwrap();
     let (first, _) = take();
@@ -42,7 +42,7 @@ fn unfinished_messages_are_taken_up_first() {
 }
 
 #[test]
-fn what_a_device_knows_is_there_for_the_next_process_and_for_nobody_else() {
+fn device_state_is_persistent_and_private() {
     let state = tempfile::tempdir().unwrap();
     let take = |cluster| Device::take(state.path(), "alice", cluster).unwrap();
     let (mut device, _) = take(None);
@@ -148,7 +148,7 @@ fn a_reader_gets_its_own_device_back() {
 }
 
 #[test]
-fn what_one_process_printed_is_read_for_the_next_one() {
+fn printed_messages_count_as_read_in_the_next_process() {
     let state = tempfile::tempdir().unwrap();
     used(state.path(), 2);
     let take = || Device::take(state.path(), "alice", None).unwrap().0;
@@ -201,7 +201,7 @@ fn many_processes_of_a_user_may_note_the_same_thing_at_once() {
 }
 
 #[test]
-fn what_a_cluster_says_of_a_device_is_kept_and_is_worth_nothing_for_another_one() {
+fn a_device_certificate_is_kept_and_is_valid_for_one_cluster() {
     let state = tempfile::tempdir().unwrap();
     let take = |cluster| Device::take(state.path(), "alice", cluster).unwrap().0;
     let east = ClusterId([7; 16]);

@@ -56,7 +56,7 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
 }
 
 /// Connects a session and answers its hello. Returns the credentials that it sends.
-fn knocked(session: &mut Session) -> Vec<ClientMsg> {
+fn login_frames(session: &mut Session) -> Vec<ClientMsg> {
     session.on_connected(0, "there:1".into(), false);
     assert!(matches!(sent(session).as_slice(), [ClientMsg::Hello(_)]));
     session.on_msg(1, Cluster::new().welcome());
@@ -76,7 +76,7 @@ pub(super) fn let_in(session: &mut Session) {
 #[test]
 fn a_token_comes_first_then_the_password() {
     let mut session = Session::new(identity(Some(TOKEN), Some("pw"), true));
-    assert!(matches!(knocked(&mut session).as_slice(), [ClientMsg::Token { .. }]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Token { .. }]));
     refused(&mut session, Refusal::UnknownDevice);
     let all: Vec<_> = std::iter::from_fn(|| session.pop()).collect();
     assert_eq!(all[0], Output::Token(None), "a token that is not valid is forgotten");
@@ -88,7 +88,7 @@ fn a_token_comes_first_then_the_password() {
 #[test]
 fn without_token_and_password_there_is_no_way_in() {
     let mut session = Session::new(identity(None, None, false));
-    assert_eq!(knocked(&mut session), []);
+    assert_eq!(login_frames(&mut session), []);
     let mut session = Session::new(identity(None, None, false));
     session.on_connected(0, "there:1".into(), false);
     session.on_msg(1, Cluster::new().welcome());
@@ -96,9 +96,9 @@ fn without_token_and_password_there_is_no_way_in() {
 }
 
 #[test]
-fn who_is_not_new_logs_in_and_whose_name_is_taken_is_told_so() {
+fn existing_users_log_in_and_a_taken_name_is_reported() {
     let mut session = Session::new(identity(None, Some("pw"), true));
-    assert!(matches!(knocked(&mut session).as_slice(), [ClientMsg::Register(_)]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Register(_)]));
     refused(&mut session, Refusal::NameTaken);
     assert!(matches!(sent(&mut session).as_slice(), [ClientMsg::Login(_)]));
     refused(&mut session, Refusal::BadCredentials);
@@ -107,9 +107,9 @@ fn who_is_not_new_logs_in_and_whose_name_is_taken_is_told_so() {
 }
 
 #[test]
-fn a_wrong_password_ends_it() {
+fn a_wrong_password_ends_the_session() {
     let mut session = Session::new(identity(None, Some("pw"), false));
-    assert!(matches!(knocked(&mut session).as_slice(), [ClientMsg::Login(_)]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Login(_)]));
     refused(&mut session, Refusal::BadCredentials);
     let failed = Output::Failed(ClientError::Refused(Refusal::BadCredentials));
     assert_eq!(outputs(&mut session), [failed]);
@@ -171,7 +171,7 @@ fn a_device_tells_another_cluster_nothing() {
         if unsent {
             waits(&mut session, 1);
         }
-        assert_eq!(knocked(&mut session), []);
+        assert_eq!(login_frames(&mut session), []);
         session.on_connected(0, "there:1".into(), false);
         outputs(&mut session);
         refused(&mut session, Refusal::WrongCluster);
@@ -276,15 +276,15 @@ fn guest(token: Option<Bytes>) -> Session {
 }
 
 #[test]
-fn no_password_is_said_by_way_of_another_cluster() {
+fn no_password_is_sent_through_another_cluster() {
     let went_home = |session: &mut Session| match outputs(session).pop() {
         Some(Output::Failed(ClientError::GoHome { .. })) => {}
         other => panic!("{other:?}"),
     };
     for refusal in [Refusal::UnknownDevice, Refusal::BadCredentials] {
         let mut session = guest(Some(TOKEN));
-        let knocked = knocked(&mut session);
-        assert!(matches!(knocked.as_slice(), [ClientMsg::Token { .. }]), "{knocked:?}");
+        let login_frames = login_frames(&mut session);
+        assert!(matches!(login_frames.as_slice(), [ClientMsg::Token { .. }]), "{login_frames:?}");
         refused(&mut session, refusal);
         went_home(&mut session);
     }

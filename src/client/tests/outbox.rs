@@ -64,7 +64,7 @@ fn the_next_process_finds_what_has_no_outcome() {
 }
 
 #[test]
-fn a_file_that_ends_anywhere_gives_what_is_whole_and_waits_for_the_server() {
+fn a_truncated_file_yields_its_complete_records_and_waits_for_the_server() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("outbox");
     let mut outbox = open(&path);
@@ -130,7 +130,7 @@ fn numbers_that_a_power_failure_took_are_not_given_again() {
 }
 
 #[test]
-fn a_copy_of_an_outbox_is_found_out() {
+fn a_copied_outbox_is_detected() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("outbox");
     let mut outbox = open(&path);
@@ -146,7 +146,7 @@ fn a_copy_of_an_outbox_is_found_out() {
 }
 
 #[test]
-fn it_has_bounds_and_the_file_does_not_grow_for_ever() {
+fn the_outbox_and_its_file_are_bounded() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("outbox");
     let mut outbox = open(&path);

@@ -123,7 +123,7 @@ fn the_next_process_finds_the_latest_messages() {
 }
 
 #[test]
-fn it_is_bounded_whatever_comes() {
+fn the_cache_is_bounded() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
@@ -210,7 +210,7 @@ fn a_room_comes_back_with_its_counts_and_the_names_of_its_senders() {
     recent.note(&ClientEvent::Messages(joined.clone()));
     recent.close();
     let recent = open(&path, 1);
-    // The counts go up to message 5, and the note is no activity.
+    // The counts go up to message 5, and the note does not count as activity.
     let ops = ConversationInfo { last_at_ms: said.at_ms, ..ops };
     let expected = [
         ClientEvent::Conversation(ops.clone()),

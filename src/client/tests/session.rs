@@ -4,6 +4,7 @@ use super::for_seeds;
 use super::sim::{Faults, Sim};
 use crate::chat::command::Target;
 use crate::chat::ids::{ConversationId, UserId};
+use crate::chat::scripts::up_to;
 use crate::chat::write::RoomRole;
 use crate::client::ClientEvent;
 use rand::Rng;
@@ -49,7 +50,7 @@ fn target(sim: &mut Sim) -> Target {
 }
 
 #[test]
-fn a_good_link_needs_no_second_question() {
+fn a_reliable_link_needs_no_retries() {
     for_seeds(200, |seed| {
         let sim = talk(seed, Faults::default(), false);
         assert_eq!(sim.cluster.fetches, 0, "pushes and outcomes are enough");
@@ -59,7 +60,7 @@ fn a_good_link_needs_no_second_question() {
 
 #[test]
 fn each_message_once_and_in_order_over_connections_that_break() {
-    for_seeds(1000, |seed| {
+    for_seeds(up_to(1000), |seed| {
         let faults = Faults { cut: 0.02, ..Faults::default() };
         let sim = talk(seed, faults, seed % 2 == 0);
         // The first own messages of a conversation may look like a gap if a cut lost their outcome.
@@ -68,7 +69,7 @@ fn each_message_once_and_in_order_over_connections_that_break() {
 }
 
 #[test]
-fn what_a_link_loses_comes_without_another_connection() {
+fn lost_frames_are_recovered_without_reconnecting() {
     for_seeds(500, |seed| {
         let faults = Faults { lose: 0.03, repeat: 0.03, reorder: 0.1, ..Faults::default() };
         talk(seed, faults, seed % 2 == 0);
@@ -77,7 +78,7 @@ fn what_a_link_loses_comes_without_another_connection() {
 
 #[test]
 fn each_message_once_and_in_order_over_a_link_that_loses_repeats_and_reorders() {
-    for_seeds(1000, |seed| {
+    for_seeds(up_to(1000), |seed| {
         let faults = Faults { lose: 0.05, repeat: 0.05, reorder: 0.1, cut: 0.005, crash: 0.0 };
         talk(seed, faults, seed % 2 == 0);
     });
@@ -85,7 +86,7 @@ fn each_message_once_and_in_order_over_a_link_that_loses_repeats_and_reorders() 
 
 #[test]
 fn each_message_once_and_in_order_over_processes_that_die() {
-    for_seeds(1000, |seed| {
+    for_seeds(up_to(1000), |seed| {
         let faults = Faults { lose: 0.01, repeat: 0.02, reorder: 0.02, cut: 0.01, crash: 0.01 };
         talk(seed, faults, seed % 2 == 0);
     });

@@ -88,6 +88,11 @@ impl Translator {
 
     pub(super) fn tell_history(&mut self, selection: Selection, target: &str) {
         let Some(answer) = self.read(Query::History(selection)) else { return };
+        if answer.is_unavailable {
+            let params = ["CHATHISTORY", "MESSAGE_ERROR", "*", target];
+            let text = "The servers that hold these messages are down: try again later";
+            return self.out.reply(self.fail(&params, text));
+        }
         let batch = self.begin_batch(&["chathistory", target]);
         for run in answer.runs.into_iter().rev() {
             self.news.push_front(News::Fetched(run, batch));

@@ -200,6 +200,12 @@ impl Translator {
     /// Returns whether that lets a command continue.
     pub(crate) fn on_caught_up(&mut self, index: u64, now: Instant) -> bool {
         self.keepalive.on_caught_up(index, now);
+        self.on_idle(now)
+    }
+
+    /// Notes that the session has sent all that it can for now. Returns whether that lets a command
+    /// continue.
+    pub(crate) fn on_idle(&mut self, now: Instant) -> bool {
         let is_settled = self.sends.is_settled(now);
         let ends = |waiting: &mut steps::Waiting| matches!(waiting, steps::Waiting::Outcomes(_));
         is_settled && self.waiting.take_if(ends).is_some()

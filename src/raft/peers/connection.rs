@@ -38,7 +38,7 @@ pub(super) enum ConnectionEnd {
 
 /// One lock for each lane of a server. They keep its messages in order when a new connection
 /// replaces an old one whose last messages are still being handled.
-pub(super) type LaneOrder = [Arc<tokio::sync::Mutex<()>>; 4];
+pub(super) type LaneOrder = [Arc<tokio::sync::Mutex<()>>; Lane::COUNT];
 
 /// A connection after the handshake.
 pub(super) struct Connection {
@@ -52,10 +52,10 @@ pub(super) struct Connection {
     /// Notified when there may be something to write.
     write: Notify,
     /// Notified when a question has arrived, by lane.
-    arrived: [Notify; 4],
+    arrived: [Notify; Lane::COUNT],
     /// Free space in the queues for questions and for answers, by lane, in bytes of `cost`.
-    questions: [Arc<Semaphore>; 4],
-    answers: [Arc<Semaphore>; 4],
+    questions: [Arc<Semaphore>; Lane::COUNT],
+    answers: [Arc<Semaphore>; Lane::COUNT],
     closed: CancellationToken,
 }
 
@@ -101,7 +101,7 @@ impl Connection {
                 ended: false,
             }),
             write: Notify::new(),
-            arrived: [const { Notify::const_new() }; 4],
+            arrived: [const { Notify::const_new() }; Lane::COUNT],
             questions: room(),
             answers: room(),
             closed: shutdown.child_token(),
@@ -283,7 +283,7 @@ impl Connection {
     async fn serve(&self, lane: Lane, serving: Serving) {
         // Held until the end. Only a newer connection waits for it, and that closes this one first.
         let turn = match lane {
-            Lane::Control => None,
+            Lane::Control | Lane::Read | Lane::Bulk => None,
             Lane::Log | Lane::Forward | Lane::Snapshot => tokio::select! {
                 turn = serving.turns[lane as usize].lock() => Some(turn),
                 () = self.closed.cancelled() => return,
@@ -294,7 +294,9 @@ impl Connection {
         let mut bytes = 0;
         while !self.closed.is_cancelled() {
             let free = |kind| match lane {
-                Lane::Control => counts.get(&kind).is_none_or(|n| *n < PEER_CONTROL_HANDLERS),
+                Lane::Control | Lane::Read | Lane::Bulk => {
+                    counts.get(&kind).is_none_or(|n| *n < PEER_CONTROL_HANDLERS)
+                }
                 Lane::Log => running.len() < PEER_APPENDS && bytes < ENTRY_BYTES,
                 Lane::Forward | Lane::Snapshot => running.is_empty(),
             };

@@ -85,8 +85,9 @@ async fn agree(
         None => Stream::from(stream),
         Some(peers) => {
             let proved = peers.connect(stream, node_id).await;
-            proved
-                .map_err(|error| HelloError::unproved(error, node_id, &format!("node {node_id}")))?
+            proved.map_err(|error| {
+                HelloError::unproved(error, node_id, &format!("server {node_id}"))
+            })?
         }
     };
     let mut ends = connection::frames(stream, FRAME_BEFORE_LOGIN)?;

@@ -41,7 +41,7 @@ impl HelloError {
         match tls::distrust(&error) {
             Some(why) => Self::ByUs {
                 node_id,
-                reason: format!("{who} does not prove to be of this cluster: {why}").into(),
+                reason: format!("{who} has no valid certificate of this cluster: {why}").into(),
             },
             None => Self::Io(error),
         }
@@ -65,7 +65,7 @@ impl HelloError {
 pub(super) fn check(ours: &PeerHello, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     if theirs.to_node_id != ours.node_id {
         return Err(format!(
-            "it looks for node {}, this is node {}",
+            "it looks for server {}, this is server {}",
             theirs.to_node_id, ours.node_id
         )
         .into());

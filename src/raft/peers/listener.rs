@@ -77,7 +77,7 @@ async fn agree(
         None => Stream::from(stream),
         Some(peers) => {
             let proved = peers.accept(stream).await;
-            let who = format!("who connected from {}", from.ip());
+            let who = format!("peer {}", from.ip());
             proved.map_err(|error| HelloError::unproved(error, 0, &who))?
         }
     };
@@ -86,7 +86,7 @@ async fn agree(
     let called = AtomicBool::new(false);
     let judge = |theirs: &PeerHello| -> Result<(), HelloRefusal> {
         if !proof.is_node(theirs.node_id) {
-            return Err(format!("its certificate is not of node {}", theirs.node_id).into());
+            return Err(format!("its certificate is not of server {}", theirs.node_id).into());
         }
         if theirs.node_id > context.shared.node_id {
             called.store(context.shared.called_by(theirs), Ordering::Relaxed);
@@ -146,11 +146,11 @@ impl Context {
         when: HelloStage,
     ) -> Result<(), HelloRefusal> {
         if theirs.node_id != node_id {
-            return Err(format!("it is node {}, not node {node_id}", theirs.node_id).into());
+            return Err(format!("it is server {}, not server {node_id}", theirs.node_id).into());
         }
         if self.shared.slot(node_id).is_none() {
             return Err(format!(
-                "there is no other node {node_id} in nodes.conf or the membership"
+                "there is no other server {node_id} in nodes.conf or the membership"
             )
             .into());
         }

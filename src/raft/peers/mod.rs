@@ -11,7 +11,7 @@
 //! The handler gets the messages of a server's log, forward and snapshot lanes in the order in
 //! which they entered the sender's queue. It handles one of them at a time, but up to
 //! `limits::PEER_APPENDS` of the log lane, which then share one sync. It gets the messages of the
-//! control lane as they arrive, up to `limits::PEER_CONTROL_HANDLERS` of each kind at once. An
+//! other lanes as they arrive, up to `limits::PEER_CONTROL_HANDLERS` of each kind at once. An
 //! answer travels in the lane of its question; `multiplexer` explains why this cannot deadlock.
 
 mod connection;
@@ -101,7 +101,7 @@ pub(crate) trait Handler: Send + Sync {
 /// Why a call failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CallError {
-    /// No connection: nothing was sent.
+    /// No connection, or the server does not know this kind of message: nothing was sent.
     #[error("no connection")]
     NotConnected,
     /// The connection was lost: whether the message was handled is unknown.
@@ -116,6 +116,9 @@ pub(crate) enum CallError {
     /// The message is longer than the lane's window (`Lane::window`): it can never be sent.
     #[error("the message is too long")]
     TooLong,
+    /// The server cannot answer this request now: ask another one, or try again later.
+    #[error("the request was declined")]
+    Declined,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -232,7 +235,7 @@ impl Mesh {
         payload: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, CallError> {
-        let connection = self.shared.connection(node_id).ok_or(CallError::NotConnected)?;
+        let connection = self.connection_for(node_id, kind)?;
         let answer = tokio::time::timeout(deadline, connection.call(kind, payload)).await;
         answer.unwrap_or(Err(CallError::Timeout))
     }
@@ -241,16 +244,23 @@ impl Mesh {
     /// answer.
     ///
     /// # Errors
-    /// [`CallError::NotConnected`], also if the server does not know this kind of message;
-    /// [`CallError::Full`] or [`CallError::TooLong`].
+    /// [`CallError::NotConnected`], [`CallError::Full`] or [`CallError::TooLong`].
     pub(crate) fn send(
         &self,
         node_id: u32,
         kind: MessageKind,
         payload: Bytes,
     ) -> Result<(), CallError> {
+        self.connection_for(node_id, kind)?.send(kind, payload)
+    }
+
+    fn connection_for(
+        &self,
+        node_id: u32,
+        kind: MessageKind,
+    ) -> Result<Arc<Connection>, CallError> {
         let connection = self.shared.connection(node_id).filter(|c| c.hello.knows(kind));
-        connection.ok_or(CallError::NotConnected)?.send(kind, payload)
+        connection.ok_or(CallError::NotConnected)
     }
 
     /// The live connections, with the hello that the other side sent when each was made.

@@ -59,8 +59,8 @@ pub(super) enum ProtocolError {
 /// One side of a connection. `P` is kept until the last fragment of a message is sent: the caller's
 /// permit for the bounded queue.
 pub(super) struct Multiplexer<P> {
-    out: [Outgoing<P>; 4],
-    inn: [Incoming; 4],
+    out: [Outgoing<P>; Lane::COUNT],
+    inn: [Incoming; Lane::COUNT],
     next_ping: Instant,
     ping: u64,
     /// The oldest ping without an answer, and when it was sent.
@@ -198,7 +198,7 @@ impl<P> Multiplexer<P> {
         if now >= self.next_ping {
             return Some(NextFrame::Ping);
         }
-        Lane::ALL.into_iter().find_map(|lane| {
+        Lane::BY_PRIORITY.into_iter().find_map(|lane| {
             let out = &self.out[lane as usize];
             if !out.answers.is_empty() {
                 return Some(NextFrame::Fragment { lane, answer: true });

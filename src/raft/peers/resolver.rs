@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_found_outlives_the_process_and_name_servers_that_fail() {
+    fn resolved_addresses_survive_restarts_and_dns_failures() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("addresses");
         let names = Resolver::new(Some(file.clone()));

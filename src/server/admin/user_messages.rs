@@ -14,6 +14,7 @@ use crate::chat::state::State as Chat;
 use crate::chat::text::printable_json;
 use crate::clock::rfc3339;
 use crate::server::context::ServerContext;
+use crate::server::history::is_lost;
 use crate::wire::stored;
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, VecDeque};
@@ -21,7 +22,7 @@ use std::time::{Duration, Instant};
 
 /// A request ends after this time, well before its caller gives up.
 const REQUEST_TIME: Duration = Duration::from_secs(5);
-/// An export's answer ends after so many bytes; callers accept 1 MiB.
+/// An export's answer ends after this many bytes; callers accept 1 MiB.
 const ANSWER_BYTES: usize = 512 * 1024;
 /// Most messages in one read, and so most deletions in one log entry, which delays all others.
 const BATCH: u64 = 256;
@@ -89,7 +90,7 @@ async fn runs(
 ) -> Result<Vec<Run>, AdminError> {
     let failed =
         |why: String| AdminError::unavailable(format!("the history cannot be read: {why}"));
-    let values = ctx.store.history(id, from, to, READ_BYTES).await;
+    let values = ctx.history.page(id, from, to, READ_BYTES).await;
     let mut all = Vec::new();
     for (_, value) in values.map_err(|why| failed(why.to_string()))? {
         let (runs, _) = stored::decode_runs(value).map_err(|why| failed(why.to_string()))?;
@@ -130,6 +131,7 @@ pub(super) async fn export(
 
 fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
     let kind = match body.kind {
+        _ if is_lost(run) => "lost",
         KIND_TEXT => "text",
         KIND_NOTE => "note",
         KIND_EDIT => "edit",

@@ -87,7 +87,10 @@ impl Bridge {
         } else if let Some(news) = mailbox.take_presence() {
             self.session.on_presence(news, now);
         } else if !self.session.advance(now) {
-            return self.session.is_caught_up() && self.translator.on_caught_up(self.known, now);
+            if self.session.is_caught_up() {
+                return self.translator.on_caught_up(self.known, now);
+            }
+            return self.session.has_pushed_reachable() && self.translator.on_idle(now);
         }
         true
     }

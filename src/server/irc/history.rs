@@ -1,4 +1,4 @@
-//! Answers the translator's queries from the store, within what the user may read. Times and log
+//! Answers the translator's queries from the history, within what the user may read. Times and log
 //! indexes are found by binary search, because histories are keyed by seq.
 
 use crate::chat::ids::{ConversationId, MessageId, UserId};
@@ -7,9 +7,10 @@ use crate::chat::note::Note;
 use crate::chat::state::Listed;
 use crate::irc::query::{Anchor, Answer, Query, Selection};
 use crate::limits;
+use crate::server::history::{History, HistoryError};
 use crate::server::replica::StateReader;
 use crate::server::search::readable_from;
-use crate::store::{Store, StoreError};
+use crate::store::StoreError;
 use crate::wire::{client, stored};
 use std::ops::Bound;
 
@@ -21,11 +22,24 @@ const PAGE_SEQS: u64 = 65_536;
 const NOTE_SEQS: u64 = 256;
 
 pub(in crate::server) async fn answer(
-    store: &dyn Store,
+    history: &History,
     state: &StateReader,
     user: UserId,
     query: Query,
 ) -> Result<Answer, StoreError> {
+    match read(history, state, user, query).await {
+        Ok(answer) => Ok(answer),
+        Err(HistoryError::NoHolder) => Ok(Answer { is_unavailable: true, ..Answer::default() }),
+        Err(HistoryError::Store(error)) => Err(error),
+    }
+}
+
+async fn read(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    query: Query,
+) -> Result<Answer, HistoryError> {
     let readable = |id| {
         let (first, last) = state.read(|r| match readable_from(&r.state, user, id) {
             Ok(first) => {
@@ -33,21 +47,24 @@ pub(in crate::server) async fn answer(
             }
             Err(_) => (1, 0),
         });
-        History { store, id, first, last }
+        Readable { history, id, first, last }
     };
     let mut answer = Answer::default();
     match query {
         Query::SeqsAt(position) => {
             for (id, joined) in conversations(state, user) {
-                let seq = readable(id).last_where(|_, index| index <= position).await?;
-                answer.seqs.push((id, seq.max(joined)));
+                match readable(id).last_where(|_, index| index <= position).await {
+                    // The client gets what its user has not read, once a holder is back.
+                    Err(HistoryError::NoHolder) => {}
+                    seq => answer.seqs.push((id, seq?.max(joined))),
+                }
             }
         }
         Query::SeqAtTime(id, time) => {
             answer.seqs.push((id, readable(id).last_where(|at_ms, _| at_ms <= time).await?));
         }
         Query::Message(id, seq) => answer.runs = readable(id).messages(seq, seq).await?,
-        Query::OwnNote(id) => answer.runs.extend(own_note(store, state, user, id).await?),
+        Query::OwnNote(id) => answer.runs.extend(own_note(history, state, user, id).await?),
         Query::History(wanted) => {
             answer.runs = readable(wanted.conversation).select(&wanted).await?
         }
@@ -64,18 +81,18 @@ fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, u64)
     state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
 }
 
-/// The user is no member, so nothing but a note about them is returned.
+/// The user is not a member, so nothing but a note about them is returned.
 async fn own_note(
-    store: &dyn Store,
+    history: &History,
     state: &StateReader,
     user: UserId,
     id: ConversationId,
-) -> Result<Option<Run>, StoreError> {
+) -> Result<Option<Run>, HistoryError> {
     let (name, removed, last) = state.read(|r| {
         (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0))
     });
-    let history = History { store, id, first: removed + 1, last };
-    let recent = history.messages(last.saturating_sub(NOTE_SEQS), last).await?;
+    let all = Readable { history, id, first: removed + 1, last };
+    let recent = all.messages(last.saturating_sub(NOTE_SEQS), last).await?;
     Ok(recent.into_iter().rfind(|run| match run.bodies.first().and_then(Note::of) {
         Some(Note::Left) => run.sender == user,
         Some(Note::Invited(who) | Note::Removed(who) | Note::Banned(who)) => who == name,
@@ -84,8 +101,8 @@ async fn own_note(
 }
 
 /// The seqs `first..=last` of a conversation.
-struct History<'a> {
-    store: &'a dyn Store,
+struct Readable<'a> {
+    history: &'a History,
     id: ConversationId,
     first: u64,
     last: u64,
@@ -97,13 +114,12 @@ enum Direction {
     Newer,
 }
 
-impl History<'_> {
+impl Readable<'_> {
     /// The first stored runs in a range, each with its log index.
-    async fn runs(&self, from: u64, to: u64) -> Result<Vec<(Run, u64)>, StoreError> {
+    async fn runs(&self, from: u64, to: u64) -> Result<Vec<(Run, u64)>, HistoryError> {
         let mut all = Vec::new();
-        for (_, value) in self.store.history(self.id, from, to, limits::PAGE_BYTES).await? {
-            let (runs, index) = stored::decode_runs(value)
-                .map_err(|error| StoreError::Corrupt(format!("a value of history is {error}")))?;
+        for (_, value) in self.history.page(self.id, from, to, limits::PAGE_BYTES).await? {
+            let (runs, index) = stored::decode_runs(value)?;
             all.extend(
                 runs.into_iter().filter_map(|run| Some((client::cut(run, from, to)?, index))),
             );
@@ -112,7 +128,7 @@ impl History<'_> {
     }
 
     /// The messages in a range, each as a run of its own.
-    async fn messages(&self, from: u64, to: u64) -> Result<Vec<Run>, StoreError> {
+    async fn messages(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
         let (mut from, to, mut messages) = (from.max(self.first), to.min(self.last), Vec::new());
         while from <= to {
             let runs = self.runs(from, to).await?;
@@ -126,7 +142,7 @@ impl History<'_> {
     }
 
     /// The last seq whose time and log index are early enough, or the one before `first`.
-    async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, StoreError> {
+    async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, HistoryError> {
         // Most searches end at the last message, so that is tried first.
         let (mut low, mut high, mut probe) = (self.first - 1, self.last, self.last);
         while low < high {
@@ -141,7 +157,7 @@ impl History<'_> {
     }
 
     /// The last seq before an anchor and the first one after it; `None` for an unknown message.
-    async fn locate(&self, anchor: Anchor) -> Result<Option<(u64, u64)>, StoreError> {
+    async fn locate(&self, anchor: Anchor) -> Result<Option<(u64, u64)>, HistoryError> {
         Ok(match anchor {
             Anchor::Start => Some((0, self.first)),
             Anchor::End => Some((self.last, u64::MAX)),
@@ -150,7 +166,7 @@ impl History<'_> {
                 Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
             }
             Anchor::Message(MessageId { device, group, number, .. }) => {
-                let found = self.store.sent_index(device, group, number).await?;
+                let found = self.history.sent_index(device, group, number).await?;
                 let found = found.filter(|row| row.conversation == self.id);
                 let seq = found.map(|row| row.first_seq + number.saturating_sub(row.first_number));
                 seq.map(|seq| (seq.saturating_sub(1), seq + 1))
@@ -158,7 +174,7 @@ impl History<'_> {
         })
     }
 
-    async fn select(&self, wanted: &Selection) -> Result<Vec<Run>, StoreError> {
+    async fn select(&self, wanted: &Selection) -> Result<Vec<Run>, HistoryError> {
         let Some((before, after)) = self.locate(wanted.from).await? else { return Ok(Vec::new()) };
         let Some(towards) = wanted.towards else {
             let mut page =
@@ -183,7 +199,7 @@ impl History<'_> {
         (from, to): (u64, u64),
         direction: Direction,
         limit: usize,
-    ) -> Result<Vec<Run>, StoreError> {
+    ) -> Result<Vec<Run>, HistoryError> {
         let (from, to) = (from.max(self.first), to.min(self.last));
         let is_by_id = matches!(wanted.from, Anchor::Message(_));
         let most = limit + if is_by_id { 0 } else { 2 * limits::ENTRY_MESSAGES };

@@ -186,9 +186,8 @@ impl IrcTask {
                     self.driver.mailbox = self.ctx.hub.attach();
                 }
                 Some(Action::Read(user, query)) => {
-                    let (store, state) =
-                        (Arc::clone(&self.ctx.store), self.ctx.setup.state.clone());
-                    let answer = async move { history::answer(&*store, &state, user, query).await };
+                    let (all, state) = (self.ctx.history.clone(), self.ctx.setup.state.clone());
+                    let answer = async move { history::answer(&all, &state, user, query).await };
                     self.reading = Some(Box::pin(answer));
                 }
                 Some(Action::Replayed(device, index)) => {

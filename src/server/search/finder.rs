@@ -10,6 +10,7 @@ use crate::chat::refusal::Refusal;
 use crate::chat::search::Pattern;
 use crate::chat::state::{Listed, State};
 use crate::limits;
+use crate::server::history::HistoryError;
 use crate::server::replica::StateReader;
 use crate::store::StoreError;
 use crate::wire::probe::Probe;
@@ -141,10 +142,12 @@ impl Finder {
         let (mut low, mut high) = (first, place.to + 1);
         while low < high {
             let middle = low + (high - low) / 2;
-            if reader.time_of(id, middle)?.is_some_and(|at_ms| at_ms < before_ms) {
-                low = middle + 1;
-            } else {
-                high = middle;
+            match reader.time_of(id, middle) {
+                Ok(Some(at_ms)) if at_ms < before_ms => low = middle + 1,
+                Ok(_) => high = middle,
+                // All that may be old enough is searched.
+                Err(HistoryError::NoHolder) => low = high,
+                Err(HistoryError::Store(error)) => return Err(error),
             }
         }
         Ok(low.saturating_sub(1))

@@ -7,13 +7,13 @@ mod reader;
 pub(in crate::server) use finder::{Finder, readable_from};
 pub(in crate::server) use reader::Reader;
 
+use super::history::History;
 use super::replica::StateReader;
 use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::message::Run;
 use crate::chat::refusal::Refusal;
 use crate::limits;
 use crate::priority::lower_priority;
-use crate::store::Store;
 use crate::wire::client;
 use crate::wire::message::{Matches, ServerMsg};
 use bytes::Bytes;
@@ -38,6 +38,8 @@ pub(crate) struct SearchOrder {
     pub user: UserId,
     /// The client knows rooms; else it is told of none.
     pub rooms: bool,
+    /// The client has the feature `ACCOUNTS`; else it gets older refusals.
+    pub knows_accounts: bool,
     pub words: Vec<String>,
     pub author: Option<UserId>,
     /// The only conversation to search.
@@ -65,7 +67,7 @@ impl Searches {
     /// and, at the end, `Searched` or `Refused`. Dropping the receiver ends the search.
     pub(crate) fn start(
         &self,
-        store: Arc<dyn Store>,
+        history: History,
         state: StateReader,
         order: SearchOrder,
     ) -> Option<mpsc::Receiver<Bytes>> {
@@ -75,10 +77,11 @@ impl Searches {
         let runtime = Handle::current();
         let run = move || {
             lower_priority();
-            let request = order.request;
-            let reader = Reader { store, runtime };
+            let (request, knows_accounts) = (order.request, order.knows_accounts);
+            let reader = Reader::new(history, runtime);
             let search = Search { finder: Finder::new(state, order), reader, out, request };
             if let Some(last) = search.run() {
+                let last = if knows_accounts { last } else { client::with_older_refusals(last) };
                 drop(end.send(client::encode_server(&last)));
             }
             drop(permit);
@@ -146,6 +149,14 @@ impl Search {
                 Err(Stop::Unwanted) => return None,
                 Err(Stop::Stuck) => return refused("the results were not taken in time"),
             }
+        }
+        if self.reader.has_skipped() {
+            let text = "the results are incomplete: servers that hold history are down".to_owned();
+            return Some(ServerMsg::Refused {
+                request,
+                refusal: Refusal::HistoryUnavailable,
+                text,
+            });
         }
         let (searched, more) = (self.finder.searched(), self.finder.has_more());
         Some(ServerMsg::Searched { request, searched, more })

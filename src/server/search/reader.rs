@@ -1,12 +1,13 @@
-//! Reads the store for a search, from threads that are not the runtime's.
+//! Reads the history for a search, from threads that are not the runtime's.
 
-use crate::chat::ids::ConversationId;
+use crate::chat::ids::{ConversationId, MessageId};
+use crate::chat::message::{KIND_EDIT, KIND_TEXT, Run};
 use crate::limits;
 use crate::priority::lower_priority;
-use crate::store::{Matches, Store, StoreError, with_last_texts};
+use crate::server::history::{History, HistoryError};
+use crate::store::{Matches, StoreError, with_last_texts};
 use crate::wire::probe::Probe;
-use crate::wire::stored;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use tokio::runtime::Handle;
 
@@ -14,11 +15,32 @@ use tokio::runtime::Handle;
 const SHARED_PART: u64 = 8_192;
 
 pub(in crate::server) struct Reader {
-    pub(in crate::server) store: Arc<dyn Store>,
-    pub(in crate::server) runtime: Handle,
+    history: History,
+    pub(super) runtime: Handle,
+    has_skipped: AtomicBool,
 }
 
 impl Reader {
+    pub(in crate::server) const fn new(history: History, runtime: Handle) -> Self {
+        Self { history, runtime, has_skipped: AtomicBool::new(false) }
+    }
+
+    /// Whether messages were left out, because their holders did not answer.
+    pub(super) fn has_skipped(&self) -> bool {
+        self.has_skipped.load(Ordering::Relaxed)
+    }
+
+    fn unless_skipped<T>(&self, read: Result<T, HistoryError>) -> Result<Option<T>, StoreError> {
+        match read {
+            Ok(read) => Ok(Some(read)),
+            Err(HistoryError::Store(error)) => Err(error),
+            Err(HistoryError::NoHolder) => {
+                self.has_skipped.store(true, Ordering::Relaxed);
+                Ok(None)
+            }
+        }
+    }
+
     /// Searches the messages with seqs of `from..=to`, or only a newer part of them. Edited
     /// messages are found by their last text, and may have an earlier seq.
     pub(super) fn find(
@@ -27,9 +49,49 @@ impl Reader {
         seqs: (u64, u64),
         probe: &Probe,
     ) -> Result<Matches, StoreError> {
-        let found = self.find_texts(conversation, seqs, probe)?;
-        let runs = self.runtime.block_on(with_last_texts(&*self.store, found.runs, probe))?;
+        let seqs = self.history.searchable(conversation, seqs);
+        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, probe))? else {
+            return Ok(Matches { runs: Vec::new(), from: seqs.0, at_ms: u64::MAX });
+        };
+        let runs = self.runtime.block_on(self.with_last_texts(found.runs, probe))?;
         Ok(Matches { runs, ..found })
+    }
+
+    /// The own store has all edits, but the messages that they change may be elsewhere.
+    async fn with_last_texts(
+        &self,
+        found: Vec<Run>,
+        probe: &Probe,
+    ) -> Result<Vec<Run>, StoreError> {
+        let store = self.history.own_store();
+        if !self.history.is_sharded() {
+            return with_last_texts(store, found, probe).await;
+        }
+        let (mut messages, mut space) = (Vec::new(), String::new());
+        for run in found {
+            let edit = run.bodies.first().filter(|body| body.kind == KIND_EDIT);
+            messages.extend(match edit.and_then(|edit| edit.refers_to) {
+                Some(id) => self.unless_skipped(self.text(run.conversation, id).await)?.flatten(),
+                None => Some(run),
+            });
+        }
+        let messages = with_last_texts(store, messages, probe).await?.into_iter();
+        Ok(messages.flat_map(|run| probe.matches(run, &mut space)).collect())
+    }
+
+    /// The message with this ID, if it is a text of the conversation.
+    async fn text(
+        &self,
+        conversation: ConversationId,
+        id: MessageId,
+    ) -> Result<Option<Run>, HistoryError> {
+        let place = self.history.sent_index(id.device, id.group, id.number).await?;
+        let Some(place) = place.filter(|place| place.conversation == conversation) else {
+            return Ok(None);
+        };
+        let seq = place.first_seq + (id.number - place.first_number);
+        let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
+        Ok(self.history.message(conversation, seq).await?.filter(is_text))
     }
 
     fn find_texts(
@@ -37,10 +99,10 @@ impl Reader {
         conversation: ConversationId,
         (from, to): (u64, u64),
         probe: &Probe,
-    ) -> Result<Matches, StoreError> {
+    ) -> Result<Matches, HistoryError> {
         let find = |seqs: (u64, u64)| {
             let most = limits::SEARCH_STEP_BYTES;
-            self.runtime.block_on(self.store.find(conversation, seqs, probe, most))
+            self.runtime.block_on(self.history.find(conversation, seqs, probe, most))
         };
         if to - from < SHARED_PART {
             return find((from, to));
@@ -72,12 +134,8 @@ impl Reader {
         &self,
         conversation: ConversationId,
         seq: u64,
-    ) -> Result<Option<u64>, StoreError> {
-        let page = self.runtime.block_on(self.store.history(conversation, seq, seq, 1))?;
-        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
-        let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
-        let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-        let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
+    ) -> Result<Option<u64>, HistoryError> {
+        let run = self.runtime.block_on(self.history.message(conversation, seq))?;
         Ok(run.map(|run| run.at_ms))
     }
 }

@@ -54,6 +54,8 @@ pub(super) struct Delivery {
     lagging: BTreeSet<ConversationId>,
     /// Those of them whose next page is not in the store yet.
     unwritten: BTreeSet<ConversationId>,
+    /// Those whose next page is on servers that do not answer.
+    unreachable: BTreeSet<ConversationId>,
     /// The conversation whose page is being read. `turn` is where the round robin continues.
     reading: Option<ConversationId>,
     turn: ConversationId,
@@ -82,6 +84,7 @@ impl Delivery {
             positions: BTreeMap::new(),
             lagging: BTreeSet::new(),
             unwritten: BTreeSet::new(),
+            unreachable: BTreeSet::new(),
             reading: None,
             turn: ConversationId::default(),
             scan: Some(ConversationScan::default()),
@@ -213,6 +216,7 @@ impl Delivery {
         self.positions.remove(&id);
         self.lagging.remove(&id);
         self.unwritten.remove(&id);
+        self.unreachable.remove(&id);
     }
 
     /// Handles a new conversation. Returns it if the client does not know it yet.
@@ -290,7 +294,8 @@ impl Delivery {
         if self.reading.is_some() || self.scan.is_some() {
             return None;
         }
-        let able = |id: &&ConversationId| !self.unwritten.contains(id);
+        let able =
+            |id: &&ConversationId| !self.unwritten.contains(id) && !self.unreachable.contains(id);
         let after = (Bound::Excluded(self.turn), Bound::Unbounded);
         let next = self.lagging.range(after).find(able);
         let id = *next.or_else(|| self.lagging.iter().find(able))?;
@@ -329,6 +334,23 @@ impl Delivery {
     /// Allows another attempt for pages that were not in the store yet.
     pub(super) fn retry(&mut self) {
         self.unwritten.clear();
+    }
+
+    /// Sets a conversation aside, because no server that holds its next page answers.
+    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) {
+        self.reading = None;
+        self.unreachable.insert(conversation);
+    }
+
+    /// Allows another attempt for the conversations that were set aside.
+    pub(super) fn retry_unreachable(&mut self) {
+        self.unreachable.clear();
+    }
+
+    /// Whether everything known was pushed, apart from the conversations that were set aside.
+    #[must_use]
+    pub(super) fn has_pushed_reachable(&self) -> bool {
+        self.scan.is_none() && self.lagging.is_subset(&self.unreachable)
     }
 
     /// Whether everything known was pushed.

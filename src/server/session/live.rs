@@ -20,6 +20,8 @@ use std::time::{Duration, Instant};
 
 /// Retry delay for reads of what was applied but is not in the store yet.
 const STORE_RETRY: Duration = Duration::from_millis(20);
+/// Retry delay for reads of history whose holders do not answer.
+const HOLDER_RETRY: Duration = Duration::from_millis(500);
 /// Higher message numbers are rejected: no device can have counted that far.
 const LAST_NUMBER: u64 = 1 << 62;
 
@@ -92,6 +94,7 @@ impl Session {
             paused_until: None,
             look_again: None,
             read_again: None,
+            ask_holders_again: None,
         }));
         self.send(ServerMsg::Ready(Ready {
             sends: vec![(0, last)],
@@ -297,6 +300,10 @@ impl Session {
                     pushes.into_iter().for_each(|push| self.send_encoded(push));
                 }
             }
+            Err(Failure::NoHolder) => {
+                live.delivery.on_unreachable(conversation);
+                live.ask_holders_again.get_or_insert(now + HOLDER_RETRY);
+            }
             Err(_) => self.close_with("this server cannot read its store now"),
         }
     }
@@ -344,6 +351,10 @@ impl Session {
                     live.look_again = Some(now + STORE_RETRY);
                 }
                 self.pump(now);
+            }
+            Err(Failure::NoHolder) => {
+                live.sends.on_looked_up(Vec::new(), 0, 0);
+                live.look_again = Some(now + HOLDER_RETRY);
             }
             Err(_) => self.close_with("this server cannot read its store now"),
         }

@@ -161,7 +161,8 @@ impl Session {
     }
 
     pub(super) fn send_welcome(&mut self) {
-        let (cluster, generation) = self.setup.state.identity().unwrap_or_default();
+        self.told_identity = self.setup.state.identity();
+        let (cluster, generation) = self.told_identity.unwrap_or_default();
         let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
         let (began_ms, former) = self.setup.state.read(meta);
         let features = self.features();
@@ -304,7 +305,7 @@ impl Session {
         match failure {
             Failure::Busy(retry_after_ms) => self.send(ServerMsg::Busy { retry_after_ms }),
             Failure::NoQuorum => self.close_with(&self.waiting_for()),
-            Failure::Failed => self.close_with("this server cannot serve now"),
+            Failure::NoHolder | Failure::Failed => self.close_with("this server cannot serve now"),
         }
     }
 
@@ -435,6 +436,10 @@ impl Session {
 
     pub(super) fn on_attached(&mut self, session: LoginId, user: UserId, epoch: u64) {
         let Some((device, login)) = self.take_proposed_login(session) else { return };
+        // Only a welcome tells the client that its positions are from before a recovery.
+        if self.told_identity != self.setup.state.identity() {
+            return self.close_with("the cluster was recovered during the login");
+        }
         let (token, name) = (login.token, login.name.as_str().to_owned());
         let result = match login.command {
             Command::Register(_) => LoginResult::Registered,

@@ -27,7 +27,7 @@ use super::presence::Presence;
 use super::replica::StateReader;
 use crate::chat::command::Command;
 use crate::chat::event::{Event, Outcome};
-use crate::chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
+use crate::chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, UserId};
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
 use crate::limits;
@@ -134,14 +134,22 @@ struct Live {
     look_again: Option<Instant>,
     /// Pages that were not in the store yet are read again after this time.
     read_again: Option<Instant>,
+    /// The same for pages whose holders did not answer.
+    ask_holders_again: Option<Instant>,
 }
 
 impl Live {
     fn next_tick(&self) -> Option<Instant> {
-        [self.sends.next(), self.paused_until, self.look_again, self.read_again]
-            .into_iter()
-            .flatten()
-            .min()
+        [
+            self.sends.next(),
+            self.paused_until,
+            self.look_again,
+            self.read_again,
+            self.ask_holders_again,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 }
 
@@ -170,6 +178,8 @@ pub(crate) struct Session {
     logins: Vec<LoginAttempt>,
     /// Feature bits that the client was told.
     told_features: u64,
+    /// The cluster's ID and generation in the welcome.
+    told_identity: Option<(ClusterId, u64)>,
     presence: PresenceFeed,
     /// Messages pushed since [`Session::take_pushed`].
     pushed: u64,
@@ -202,6 +212,7 @@ impl Session {
             claimed_name: None,
             logins: Vec::new(),
             told_features: 0,
+            told_identity: None,
             presence: PresenceFeed::new(now),
             pushed: 0,
             deadline: now + limits::LOGIN_TIME,
@@ -236,6 +247,12 @@ impl Session {
     #[must_use]
     pub(crate) fn is_caught_up(&self) -> bool {
         matches!(&self.phase, Phase::Live(live) if live.delivery.is_caught_up())
+    }
+
+    /// The same, apart from messages whose holders do not answer.
+    #[must_use]
+    pub(crate) fn has_pushed_reachable(&self) -> bool {
+        matches!(&self.phase, Phase::Live(live) if live.delivery.has_pushed_reachable())
     }
 
     /// Whether everything known was pushed and acknowledged.
@@ -299,6 +316,11 @@ impl Session {
             QueryResult::Outcomes(result) => self.on_outcomes(result, now),
             QueryResult::NewPassword { request, keep_devices, result } => {
                 self.on_new_password(request, keep_devices, result, now);
+            }
+            QueryResult::NoHolder { request } => {
+                self.requests = self.requests.saturating_sub(1);
+                let refusal = Refusal::HistoryUnavailable;
+                self.refuse(request, refusal, refusal.to_string());
             }
             QueryResult::Request(message) => {
                 self.requests = self.requests.saturating_sub(1);
@@ -446,11 +468,13 @@ impl Session {
         self.check_login();
         self.submit_login(now);
         self.submit_changes(now);
-        if let Phase::Live(live) = &mut self.phase
-            && live.read_again.is_some_and(|at| now >= at)
-        {
-            live.read_again = None;
-            live.delivery.retry();
+        if let Phase::Live(live) = &mut self.phase {
+            if live.read_again.take_if(|at| now >= *at).is_some() {
+                live.delivery.retry();
+            }
+            if live.ask_holders_again.take_if(|at| now >= *at).is_some() {
+                live.delivery.retry_unreachable();
+            }
         }
         self.send_presence(now);
         self.pump(now);

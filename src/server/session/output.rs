@@ -135,6 +135,8 @@ pub(crate) enum Failure {
     Busy(u32),
     /// No majority answered in time.
     NoQuorum,
+    /// No server that holds this part of the history answers.
+    NoHolder,
     /// The store failed, or the server stops.
     Failed,
 }
@@ -196,4 +198,6 @@ pub(crate) enum QueryResult {
     Outcomes(Result<(Vec<OutcomeRun>, u64, u64), Failure>),
     /// To `History`, `Message`, `Certify` and `Lookup`: the encoded message to send.
     Request(Bytes),
+    /// To `History` and `Message`: no server that holds the messages answers.
+    NoHolder { request: u32 },
 }

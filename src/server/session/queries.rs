@@ -1,4 +1,4 @@
-//! Answers the queries of sessions: password checks, quorum reads and pages from the store.
+//! Answers the queries of sessions: password checks, quorum reads and pages of history.
 
 use super::{Failure, PageRequest, PasswordChange, Query, QueryResult, Verified};
 use crate::chat::event::Outcome;
@@ -11,14 +11,14 @@ use crate::chat::write::User;
 use crate::limits;
 use crate::server::context::{ServerContext, lock};
 use crate::server::federation::links::{self, LookupError};
+use crate::server::history::{History, HistoryError};
 use crate::server::placement::Destination;
 use crate::server::replica::StateReader;
 use crate::server::search::readable_from;
 use crate::server::session::{self};
 use crate::server::status;
-use crate::store::{Store, StoreError};
 use crate::wire::message::{ChangePassword, DeviceCertificate, Fetch, OutcomeRun, ServerMsg};
-use crate::wire::{WireError, client, proof, stored};
+use crate::wire::{client, proof, stored};
 use bytes::Bytes;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -51,25 +51,26 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
         Query::Applied(index) => QueryResult::Applied(ctx.node.wait_applied(index, CATCH_UP).await),
         Query::Page(wanted) => {
             let conversation = wanted.conversation;
-            let pages = kept_page(&*ctx.store, &ctx.setup.state, wanted).await;
+            let pages = kept_page(&ctx.history, &ctx.setup.state, wanted).await;
             QueryResult::Page(conversation, pages.map_err(failed))
         }
         Query::Outcomes { device, from, to } => {
             let state = &ctx.setup.state;
-            let outcomes = outcomes(&*ctx.store, state, device, from, to).await;
+            let outcomes = outcomes(&ctx.history, state, device, from, to).await;
             QueryResult::Outcomes(outcomes.map_err(failed))
         }
-        Query::History(user, fetch) => QueryResult::Request(fetched(&ctx, user, fetch).await),
+        Query::History(user, fetch) => requested(fetch.request, fetched(&ctx, user, fetch).await),
         Query::Message { request, conversation, message, user, first } => {
             let found = seq_of(&ctx, conversation, message).await;
             let removed = ctx.setup.state.read(|r| r.state.removed_upto(conversation));
-            QueryResult::Request(match found.filter(|seq| *seq >= first && *seq > removed) {
-                Some(seq) => {
+            let answer = match found {
+                Ok(Some(seq)) if seq >= first && seq > removed => {
                     let (from, to, current) = (seq, seq, false);
                     fetched(&ctx, user, Fetch { request, conversation, from, to, current }).await
                 }
-                None => refusal(request, Refusal::NoSuchMessage, ""),
-            })
+                other => other.map(|_| refusal(request, Refusal::NoSuchMessage, "")),
+            };
+            requested(request, answer)
         }
         Query::IrcAccess { request, user } => {
             let access = crate::server::irc::access(&ctx, user);
@@ -88,13 +89,19 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
     }
 }
 
-fn failed(error: StoreError) -> Failure {
+fn failed(error: HistoryError) -> Failure {
+    let HistoryError::Store(error) = error else { return Failure::NoHolder };
     tracing::error!(%error, "the store could not be read for a client");
     Failure::Failed
 }
 
-fn unreadable(error: WireError) -> StoreError {
-    StoreError::Corrupt(format!("a value of history is {error}"))
+/// The result of a client's request for history.
+fn requested(request: u32, answer: Result<Bytes, HistoryError>) -> QueryResult {
+    QueryResult::Request(match answer.map_err(failed) {
+        Ok(answer) => answer,
+        Err(Failure::NoHolder) => return QueryResult::NoHolder { request },
+        Err(_) => refusal(request, Refusal::Overloaded, "this server cannot read its store now"),
+    })
 }
 
 /// Certifies a device of this cluster to other clusters.
@@ -224,11 +231,11 @@ async fn new_password(
 /// Like [`page`], but removed messages are skipped with a placeholder for the last one. Clients
 /// that do not know placeholders fetch the others.
 async fn kept_page(
-    store: &dyn Store,
+    history: &History,
     state: &StateReader,
     wanted: PageRequest,
-) -> Result<(Vec<Bytes>, u64), StoreError> {
-    let read = page(store, wanted).await;
+) -> Result<(Vec<Bytes>, u64), HistoryError> {
+    let read = page(history, wanted).await;
     // Only now, because messages may have been removed during the read.
     let removed = state.read(|r| r.state.removed_upto(wanted.conversation));
     if removed < wanted.from {
@@ -253,17 +260,30 @@ fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option
     Some(OutcomeRun { first_number: number, count: 1, outcome })
 }
 
-/// Reads messages from the store. Returns each value as a push, and the last seq they cover.
+fn unplaced_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
+    state.read(|r| session::unplaced(r.state.sent(device, 0)?, number, number).pop())
+}
+
+/// The outcome of a message if a lookup that begins now does not find it, although it has a place.
+/// `None` unless the cluster has lost history.
+fn lost_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
+    let has_losses = state.read(|r| !r.state.shards().incomplete.is_empty());
+    let outcome = Outcome::Refused(Refusal::MessageLost);
+    let may_be_lost = has_losses && unplaced_outcome(state, device, number).is_none();
+    may_be_lost.then_some(OutcomeRun { first_number: number, count: 1, outcome })
+}
+
+/// Reads stored messages. Returns each value as a push, and the last seq they cover.
 pub(in crate::server) async fn page(
-    store: &dyn Store,
+    history: &History,
     wanted: PageRequest,
-) -> Result<(Vec<Bytes>, u64), StoreError> {
+) -> Result<(Vec<Bytes>, u64), HistoryError> {
     let PageRequest { conversation, from, to, own: (device, echo) } = wanted;
-    let values = store.history(conversation, from, to, limits::PAGE_BYTES).await?;
+    let values = history.page(conversation, from, to, limits::PAGE_BYTES).await?;
     let mut upto = from.saturating_sub(1);
     let mut pushes = Vec::with_capacity(values.len());
     for (first_seq, value) in values {
-        let (runs, index) = stored::decode_runs(value.clone()).map_err(unreadable)?;
+        let (runs, index) = stored::decode_runs(value.clone())?;
         upto = runs.last().map_or(upto, Run::last_seq);
         if first_seq > echo && runs.iter().all(|run| run.device == device) {
             continue;
@@ -281,12 +301,12 @@ pub(in crate::server) async fn page(
 /// Collects the outcomes of a device's messages in order: refusals from the state, commits from the
 /// store. Stops at the first message without an outcome.
 pub(in crate::server) async fn outcomes(
-    store: &dyn Store,
+    history: &History,
     state: &StateReader,
     device: DeviceId,
     from: u64,
     to: u64,
-) -> Result<(Vec<OutcomeRun>, u64, u64), StoreError> {
+) -> Result<(Vec<OutcomeRun>, u64, u64), HistoryError> {
     let (refused, index) = state.read(|r| {
         let sent = r.state.sent(device, 0);
         (sent.map_or_else(Vec::new, |sent| session::refused(sent, from, to)), r.applied)
@@ -299,15 +319,17 @@ pub(in crate::server) async fn outcomes(
             next += 1;
             continue;
         }
-        let Some(found) = store.sent_index(device, 0, next).await? else {
+        let if_missing = lost_outcome(state, device, next);
+        let found = history.sent_index(device, 0, next).await;
+        let Ok(Some(found)) = found else {
             // Read only now: a message that has got its place is in the store soon.
-            let unplaced = state.read(|r| {
-                let sent = r.state.sent(device, 0);
-                sent.and_then(|sent| session::unplaced(sent, next, next).pop())
-            });
-            let Some(run) = unplaced.or_else(|| removed_outcome(state, device, next)) else {
-                break;
+            let run = match (unplaced_outcome(state, device, next), found) {
+                (Some(run), _) => Some(run),
+                (None, Ok(_)) => removed_outcome(state, device, next).or(if_missing),
+                (None, Err(error)) if runs.is_empty() => return Err(error),
+                (None, Err(_)) => None,
             };
+            let Some(run) = run else { break };
             runs.push(run);
             next += 1;
             continue;
@@ -331,33 +353,33 @@ fn refusal(request: u32, refusal: Refusal, text: &str) -> Bytes {
     client::encode_server(&ServerMsg::Refused { request, refusal, text: text.to_owned() })
 }
 
-async fn fetched(ctx: &ServerContext, user: UserId, fetch: Fetch) -> Bytes {
+async fn fetched(ctx: &ServerContext, user: UserId, fetch: Fetch) -> Result<Bytes, HistoryError> {
     if fetch.current && barrier(ctx).await.is_err() {
-        return refusal(fetch.request, Refusal::Overloaded, "no majority answered in time");
+        return Ok(refusal(fetch.request, Refusal::Overloaded, "no majority answered in time"));
     }
-    history(&*ctx.store, &ctx.setup.state, user, fetch).await
+    history(&ctx.history, &ctx.setup.state, user, fetch).await
 }
 
 /// Reads a page of history. Checks again what the user may read: they may have left the room since
 /// the request, also by an entry for which a quorum read has waited.
 pub(in crate::server) async fn history(
-    store: &dyn Store,
+    history: &History,
     state: &StateReader,
     user: UserId,
     fetch: Fetch,
-) -> Bytes {
+) -> Result<Bytes, HistoryError> {
     let readable = state.read(|r| {
         let last = r.state.last_seq(fetch.conversation).unwrap_or(0);
         readable_from(&r.state, user, fetch.conversation).map(|first| (first, last))
     });
     let (first, last) = match readable {
         Ok(readable) => readable,
-        Err(why) => return refusal(fetch.request, why, ""),
+        Err(why) => return Ok(refusal(fetch.request, why, "")),
     };
     let (from, to) = (fetch.from.max(first).max(1), fetch.to.min(last));
     let page = client::Page { request: fetch.request, conversation: fetch.conversation, from, to };
     let values = if from <= to {
-        store.history(fetch.conversation, from, to, limits::PAGE_BYTES).await
+        history.page(fetch.conversation, from, to, limits::PAGE_BYTES).await
     } else {
         Ok(Vec::new())
     };
@@ -368,12 +390,7 @@ pub(in crate::server) async fn history(
     } else {
         values
     };
-    let encoded =
-        values.and_then(|values| client::encode_history(page, &values).map_err(unreadable));
-    encoded.unwrap_or_else(|error| {
-        tracing::error!(%error, "history could not be read");
-        refusal(fetch.request, Refusal::Overloaded, "this server cannot read its store now")
-    })
+    Ok(client::encode_history(page, &values?)?)
 }
 
 /// The seq of a message, if it is in this conversation.
@@ -381,12 +398,11 @@ async fn seq_of(
     ctx: &ServerContext,
     conversation: ConversationId,
     message: MessageId,
-) -> Option<u64> {
+) -> Result<Option<u64>, HistoryError> {
     let MessageId { device, group, number, .. } = message;
-    let found = ctx.store.sent_index(device, group, number).await;
-    let found = found.inspect_err(|error| tracing::error!(%error, "a message was not found"));
-    let found = found.ok().flatten().filter(|row| row.conversation == conversation)?;
-    Some(found.first_seq + (number - found.first_number))
+    let found = ctx.history.sent_index(device, group, number).await?;
+    let found = found.filter(|row| row.conversation == conversation);
+    Ok(found.map(|row| row.first_seq + (number - row.first_number)))
 }
 
 /// Unknown users are looked up again after a quorum read: this replica may be behind.

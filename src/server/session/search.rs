@@ -24,15 +24,20 @@ impl Session {
         if !fits || Pattern::new(&wanted.words).is_none() {
             return self.refuse(request, Refusal::Protocol, "nothing can match these words");
         }
-        let rooms = self.knows_rooms;
-        match self.setup.state.read(|r| order(&r.state, user, rooms, wanted)) {
+        let (rooms, knows_accounts) = (self.knows_rooms, self.knows_accounts);
+        match self.setup.state.read(|r| order(&r.state, user, (rooms, knows_accounts), wanted)) {
             Ok(order) => self.out.push(Output::Search(order)),
             Err((refusal, text)) => self.refuse(request, refusal, text),
         }
     }
 }
 
-fn order(state: &State, user: UserId, rooms: bool, wanted: Search) -> Result<SearchOrder, Refused> {
+fn order(
+    state: &State,
+    user: UserId,
+    (rooms, knows_accounts): (bool, bool),
+    wanted: Search,
+) -> Result<SearchOrder, Refused> {
     let author = Some(&wanted.author).filter(|name| !name.is_empty());
     let place = Some(&wanted.place).filter(|name| !name.is_empty());
     let or = |number: u64, none: u64| if number == 0 { none } else { number };
@@ -40,6 +45,7 @@ fn order(state: &State, user: UserId, rooms: bool, wanted: Search) -> Result<Sea
         request: wanted.request,
         user,
         rooms,
+        knows_accounts,
         author: author.map(|name| user_named(state, name)).transpose()?,
         place: place.map(|name| conversation(state, user, name)).transpose()?,
         after_ms: wanted.after_ms,

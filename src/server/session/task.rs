@@ -409,8 +409,8 @@ impl SessionTask {
         // The one before it ends first.
         self.search = None;
         let request = order.request;
-        let (store, state) = (Arc::clone(&self.ctx.store), self.ctx.setup.state.clone());
-        match self.ctx.searches.start(store, state, order) {
+        let (history, state) = (self.ctx.history.clone(), self.ctx.setup.state.clone());
+        match self.ctx.searches.start(history, state, order) {
             Some(found) => self.search = Some((request, found)),
             None => {
                 let (refusal, text) = (Refusal::SearchBusy, String::new());

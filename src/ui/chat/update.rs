@@ -15,6 +15,7 @@ use super::{preferences, presence, rooms, search, selection, status, waiting};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::mentions::Mentions;
 use crate::chat::message::{Body, KIND_TEXT, Run};
+use crate::chat::refusal::Refusal;
 use crate::client::{
     ClientError, ClientEvent, Connection, FoundUser, LocalId, Presence, PresenceSettings,
     Recipient, Saved, WaitingMessage,
@@ -446,6 +447,11 @@ fn page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) 
         // No messages: the server may be behind, or the connection lost.
         chat.fetch_failures = chat.fetch_failures.saturating_add(1);
         chat.fetch_after_ms = now_ms + FETCH_AGAIN_MS;
+        if let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result
+            && chat.fetch_failures == 1
+        {
+            model.show_error(why.to_string());
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The IRC gateway, with raw sockets against real servers.
 
 mod hostile;
-mod socket;
+pub(crate) mod socket;
 
 use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
 use crate::hooks::create_ops;

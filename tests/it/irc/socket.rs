@@ -4,24 +4,24 @@ use std::io::{BufRead, BufReader, ErrorKind, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-pub(super) struct Irc(BufReader<TcpStream>);
+pub(crate) struct Irc(BufReader<TcpStream>);
 
 impl Irc {
-    pub(super) fn connect(address: SocketAddr) -> Self {
+    pub(crate) fn connect(address: SocketAddr) -> Self {
         let stream = TcpStream::connect(address).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
         Self(BufReader::new(stream))
     }
 
     /// Sends a whole login, without reading the answer.
-    pub(super) fn log_in(address: SocketAddr, nick: &str, secret: &str, caps: &str) -> Self {
+    pub(crate) fn log_in(address: SocketAddr, nick: &str, secret: &str, caps: &str) -> Self {
         let mut irc = Self::connect(address);
         irc.send(&format!("CAP REQ :{caps}\nPASS :{secret}\nNICK {nick}\nUSER u 0 * u\nCAP END"));
         irc
     }
 
     /// Creates an account with the password `secret`.
-    pub(super) fn register(address: SocketAddr, nick: &str, caps: &str) -> Self {
+    pub(crate) fn register(address: SocketAddr, nick: &str, caps: &str) -> Self {
         let mut irc = Self::connect(address);
         irc.send(&format!(
             "CAP REQ :{caps}\nNICK {nick}\nREGISTER * * secret\nUSER u 0 * u\nCAP END"
@@ -30,11 +30,11 @@ impl Irc {
         irc
     }
 
-    pub(super) fn write(&mut self, bytes: &[u8]) {
+    pub(crate) fn write(&mut self, bytes: &[u8]) {
         self.0.get_mut().write_all(bytes).unwrap();
     }
 
-    pub(super) fn send(&mut self, line: &str) {
+    pub(crate) fn send(&mut self, line: &str) {
         self.write(format!("{line}\r\n").as_bytes());
     }
 
@@ -55,7 +55,7 @@ impl Irc {
 
     /// The lines up to and including the first one that contains the text.
     #[track_caller]
-    pub(super) fn until(&mut self, text: &str) -> Vec<String> {
+    pub(crate) fn until(&mut self, text: &str) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
         while !lines.last().is_some_and(|line| line.contains(text)) {
             let Some(line) = self.line() else { panic!("closed before {text:?}: {lines:#?}") };
@@ -65,19 +65,19 @@ impl Irc {
     }
 
     #[track_caller]
-    pub(super) fn expect(&mut self, text: &str) -> String {
+    pub(crate) fn expect(&mut self, text: &str) -> String {
         self.until(text).pop().unwrap()
     }
 
     #[track_caller]
-    pub(super) fn ask(&mut self, line: &str, answer: &str) -> String {
+    pub(crate) fn ask(&mut self, line: &str, answer: &str) -> String {
         self.send(line);
         self.expect(answer)
     }
 
     /// Expects `ERROR` with this text, and then the end.
     #[track_caller]
-    pub(super) fn ends(mut self, why: &str) {
+    pub(crate) fn ends(mut self, why: &str) {
         let error = self.expect("ERROR :");
         assert!(error.contains(why), "{error}");
         assert_eq!(self.line(), None);
@@ -85,13 +85,13 @@ impl Irc {
 }
 
 #[track_caller]
-pub(super) fn tag(line: &str, name: &str) -> String {
+pub(crate) fn tag(line: &str, name: &str) -> String {
     let mut tags = line[1..].split(' ').next().unwrap().split(';');
     tags.find_map(|tag| tag.strip_prefix(name)?.strip_prefix('=')).expect(line).to_owned()
 }
 
 /// The texts of the `PRIVMSG` among these lines.
-pub(super) fn said(lines: &[String]) -> Vec<&str> {
+pub(crate) fn said(lines: &[String]) -> Vec<&str> {
     lines
         .iter()
         .filter_map(|line| Some(line.split_once(" PRIVMSG ")?.1.split_once(" :")?.1))

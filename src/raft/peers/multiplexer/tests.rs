@@ -40,7 +40,7 @@ struct Side {
     wire: VecDeque<PeerFrame>,
     asked: u64,
     /// Questions that the other side has not taken yet, in order, by lane.
-    sent: [VecDeque<(u64, Bytes)>; 4],
+    sent: [VecDeque<(u64, Bytes)>; Lane::COUNT],
     /// Questions without an answer yet.
     open: BTreeMap<u64, Bytes>,
 }
@@ -105,7 +105,7 @@ fn step(rng: &mut StdRng, one: &mut Side, other: &mut Side, asks: bool, now: Ins
             one.ask(rng);
             true
         }
-        1 => one.take(Lane::ALL[rng.random_range(0..4)], other),
+        1 => one.take(Lane::ALL[rng.random_range(0..Lane::COUNT)], other),
         2 => one.hear(now),
         _ => match one.link.poll_frame(now) {
             Some(frame) => {
@@ -154,7 +154,7 @@ fn everything_arrives_once_whole_and_in_order_however_it_is_interleaved() {
 }
 
 #[test]
-fn what_is_urgent_overtakes_what_is_long() {
+fn urgent_messages_overtake_long_ones() {
     let (mut link, now) = link();
     link.ask(MessageKind::SnapshotRows, 1, body(4 * PEER_FRAGMENT, 1), ());
     link.ask(MessageKind::Append, 2, body(2 * PEER_FRAGMENT, 2), ());
@@ -213,7 +213,7 @@ fn a_long_message_never_waits_for_the_last_of_its_credit() {
 }
 
 #[test]
-fn only_what_has_not_begun_is_forgotten() {
+fn only_unstarted_messages_are_dropped() {
     let (mut link, now) = link();
     link.ask(MessageKind::Append, 1, body(PEER_FRAGMENT + 1, 1), ());
     link.ask(MessageKind::Append, 2, body(10, 2), ());
@@ -247,7 +247,7 @@ fn a_ping_goes_out_in_time_and_its_answer_is_measured() {
 }
 
 #[test]
-fn who_breaks_the_rules_is_found_out() {
+fn protocol_violations_are_detected() {
     let kind = MessageKind::Heartbeat;
     let overdrawn = |link: &mut Multiplexer<()>, now| {
         let whole = || fragment(kind, 0, false, body(1000, 0));
@@ -290,7 +290,7 @@ fn no_frame_makes_it_panic() {
             if link.on_frame(frame, now).is_err() {
                 break;
             }
-            link.take(Lane::ALL[rng.random_range(0..4)], |_| true);
+            link.take(Lane::ALL[rng.random_range(0..Lane::COUNT)], |_| true);
             link.ask(kind, 1, body(rng.random_range(0..100_000), 0), ());
             link.poll_frame(now);
         }

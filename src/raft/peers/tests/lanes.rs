@@ -44,7 +44,7 @@ async fn a_slow_receiver_of_bulk_delays_nothing_urgent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_urgent_overtakes_bulk_that_is_under_way() {
+async fn urgent_messages_overtake_bulk_in_flight() {
     let gate = Gate::new(|_| false);
     let (one, _two, proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;

@@ -100,6 +100,7 @@ fn hello(node_id: u32, to_node_id: u32) -> PeerHello {
     PeerHello {
         min: 1,
         max: 1,
+        features: u64::MAX,
         node_id,
         raft_id: node_id.into(),
         cluster_name: "west".into(),
@@ -227,4 +228,28 @@ async fn at_shutdown_everything_ends_also_handlers_that_wait() {
     .await;
     assert_eq!([vote, append, forward], [const { Err(CallError::Lost) }; 3]);
     drop(one);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_without_the_feature_gets_no_requests() {
+    let (nodes, gate) = (node_configs(2), Gate::new(|_| false));
+    let old = Arc::new(|to| PeerHello { features: 0, ..hello(2, to) });
+    let _two = start_saying(2, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), old);
+    let one = start(1, &nodes, gate.clone());
+    until_usable(&one, 2, DEADLINE).await;
+    for kind in [MessageKind::Read, MessageKind::Bulk, MessageKind::Export, MessageKind::Progress] {
+        assert_eq!(one.call(2, kind, Bytes::new(), DEADLINE).await, Err(CallError::NotConnected));
+        assert_eq!(gate.started(kind), 0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_do_not_wait_for_each_other_or_for_a_snapshot() {
+    let (nodes, gate) = (node_configs(2), Gate::new(|kind| kind != MessageKind::Read));
+    let (one, _two) = (start(1, &nodes, gate.clone()), start(2, &nodes, gate.clone()));
+    until_peers(&one, 1, DEADLINE).await;
+    for kind in [MessageKind::SnapshotRows, MessageKind::Bulk, MessageKind::Progress] {
+        (0..100).for_each(|_| one.send(2, kind, Bytes::new()).unwrap());
+    }
+    assert_eq!(one.call(2, MessageKind::Read, Bytes::new(), DEADLINE).await, Ok(Bytes::new()));
 }

@@ -56,13 +56,13 @@ async fn either_side_can_refuse_and_both_know_why() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_wrong_seat_is_not_talked_to() {
+async fn a_peer_with_the_wrong_node_id_is_refused() {
     let nodes = node_configs(3);
     let gate = Gate::new(|_| false);
     let mut wrong = nodes.clone();
     wrong[1].host.clone_from(&nodes[2].host);
     let (one, three) = (start(1, &wrong, gate.clone()), start(3, &nodes, gate.clone()));
-    until_refused(&one, 2, false, "it looks for node 2, this is node 3").await;
+    until_refused(&one, 2, false, "it looks for server 2, this is server 3").await;
     until_usable(&one, 3, DEADLINE).await;
     assert_eq!(one.peers().borrow().keys().copied().collect::<Vec<_>>(), [3]);
     assert_eq!(three.peers().borrow().keys().copied().collect::<Vec<_>>(), [1]);
@@ -82,7 +82,7 @@ async fn send_hello(at: SocketAddr, hello: &PeerHello) -> (Raw, PeerHello) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_does_not_belong_here_hears_why() {
+async fn a_foreign_peer_is_told_why_it_is_refused() {
     let nodes = node_configs(2);
     let two = start(2, &nodes, Gate::new(|_| false));
     let good = hello(1, 2);
@@ -90,11 +90,11 @@ async fn who_does_not_belong_here_hears_why() {
         (PeerHello { node_id: 7, ..good.clone() }, "the server with the lower node ID connects"),
         (
             PeerHello { node_id: 2, ..good.clone() },
-            "there is no other node 2 in nodes.conf or the membership",
+            "there is no other server 2 in nodes.conf or the membership",
         ),
         (
             PeerHello { node_id: 0, ..good.clone() },
-            "there is no other node 0 in nodes.conf or the membership",
+            "there is no other server 0 in nodes.conf or the membership",
         ),
         (
             PeerHello { cluster_name: "east".into(), ..good.clone() },

@@ -66,7 +66,7 @@ fn shown(name: &str, device: u8, signature: Bytes) -> ClientMsg {
 }
 
 #[test]
-fn who_is_carried_shows_a_token_of_a_device_with_a_key_and_nothing_else() {
+fn a_relayed_client_needs_the_token_of_a_device_with_a_key() {
     let key = DeviceKey::generate().unwrap();
     let server = with_a_key(&key);
     let credentials =
@@ -83,7 +83,7 @@ fn who_is_carried_shows_a_token_of_a_device_with_a_key_and_nothing_else() {
 }
 
 #[test]
-fn who_is_carried_for_one_user_is_nobody_else() {
+fn a_relayed_client_cannot_log_in_as_another_user() {
     let key = DeviceKey::generate().unwrap();
     let server = with_a_key(&key);
     let bob = UserId { number: 2, ..ALICE };
@@ -99,7 +99,7 @@ fn who_is_carried_for_one_user_is_nobody_else() {
 }
 
 #[test]
-fn who_is_carried_only_chats_and_is_never_sent_on() {
+fn a_relayed_client_only_chats_and_is_never_redirected() {
     let server = server(Vec::new());
     for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit] {
         let mut session = session(&server).relayed_for(Some(ALICE));

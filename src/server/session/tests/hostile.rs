@@ -19,7 +19,8 @@ use rand::rngs::StdRng;
 use std::time::{Duration, Instant};
 
 fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
-    let failure = [Failure::Busy(5), Failure::NoQuorum, Failure::Failed][rng.random_range(0..3)];
+    let failure = [Failure::Busy(5), Failure::NoQuorum, Failure::NoHolder, Failure::Failed]
+        [rng.random_range(0..4)];
     let fine = rng.random_bool(0.9);
     let result = |fine| if fine { Ok(()) } else { Err(failure) };
     match query {
@@ -37,11 +38,11 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         Query::Barrier => QueryResult::Barrier(result(fine)),
         Query::Applied(_) => QueryResult::Applied(fine),
         Query::Page(wanted) => {
-            let page = block_on(queries::page(&*server.store, wanted));
+            let page = block_on(queries::page(&server.history, wanted));
             QueryResult::Page(wanted.conversation, page.map_err(|_| failure))
         }
         Query::Outcomes { device, from, to } => {
-            let found = queries::outcomes(&*server.store, &server.state, device, from, to);
+            let found = queries::outcomes(&server.history, &server.state, device, from, to);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
         Query::Where

@@ -169,8 +169,8 @@ impl<'a> World<'a> {
         for action in bridge.translator.actions() {
             match bridge.on_action(action, self.now) {
                 Some(Action::Read(user, query)) => {
-                    let Server { store, state, .. } = &self.servers[*server];
-                    let answer = block_on(history::answer(&**store, state, user, query));
+                    let Server { history, state, .. } = &self.servers[*server];
+                    let answer = block_on(history::answer(history, state, user, query));
                     bridge.translator.on_answer(answer.unwrap());
                 }
                 Some(Action::Replayed(device, index)) => {
@@ -204,15 +204,15 @@ impl<'a> World<'a> {
 
     fn answer(&mut self, connection: &mut Connection) -> bool {
         let Some(query) = connection.queries.pop_if(|_| !self.fails(0.3)) else { return false };
-        let Server { store, state, .. } = &self.servers[connection.server];
+        let Server { history, state, .. } = &self.servers[connection.server];
         let answer = match query {
             Query::Destination { .. } => QueryResult::Destination(Destination::Here, None),
             Query::Page(wanted) => {
-                let page = block_on(queries::page(&**store, wanted));
+                let page = block_on(queries::page(history, wanted));
                 QueryResult::Page(wanted.conversation, Ok(page.unwrap()))
             }
             Query::Outcomes { device, from, to } => {
-                let found = block_on(queries::outcomes(&**store, state, device, from, to));
+                let found = block_on(queries::outcomes(history, state, device, from, to));
                 QueryResult::Outcomes(Ok(found.unwrap()))
             }
             Query::Lookup { request, .. } => {

@@ -130,7 +130,7 @@ fn another_cluster_is_handed_over() {
 }
 
 #[test]
-fn a_client_is_sent_to_its_place() {
+fn a_client_is_redirected_to_its_assigned_server() {
     let server = server(Vec::new());
     let mut session = session(&server);
     let asked = said(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(1) }));
@@ -249,7 +249,7 @@ fn pushed(server: &Server, device: u8, have: Vec<(ConversationId, u64)>) -> Vec<
             match output {
                 Output::Ask(Query::Page(wanted)) => {
                     let at = wanted.conversation;
-                    let page = block_on(queries::page(&*server.store, wanted)).unwrap();
+                    let page = block_on(queries::page(&server.history, wanted)).unwrap();
                     session.on_answer(QueryResult::Page(at, Ok(page)), Instant::now());
                 }
                 Output::Encoded(bytes) => match decode_server(bytes).unwrap() {
@@ -273,7 +273,7 @@ fn pushed(server: &Server, device: u8, have: Vec<(ConversationId, u64)>) -> Vec<
 }
 
 #[test]
-fn the_unread_come_and_not_the_history() {
+fn login_pushes_unread_messages_and_no_history() {
     let room = ConversationId(1);
     let read = |read| {
         Command::Marks(vec![Advance { user: BOB, conversation: room, delivered: 100, read }])
@@ -319,7 +319,7 @@ fn ready(server: &Server, device: u8) -> Session {
 /// The client learns from its own messages, which are pushed like all others, that they are
 /// committed.
 #[test]
-fn what_is_sent_again_and_known_leaves_the_window_free() {
+fn duplicate_sends_do_not_use_up_the_window() {
     let window = limits::WINDOW_MESSAGES as usize;
     let entries = (1..=window as u64).step_by(limits::ENTRY_MESSAGES);
     let log = entries.map(|first| sent(run(first, limits::ENTRY_MESSAGES))).collect();
@@ -469,4 +469,18 @@ fn a_device_with_a_key_must_sign_what_this_connection_wants_signed() {
     assert_eq!(said(&mut replay, captured), [Output::Ask(Query::Barrier)]);
     replay.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
     assert_eq!(refusal(&replay.outputs()), Some((Refusal::BadCredentials, false)));
+}
+
+#[test]
+fn a_login_ends_if_the_cluster_was_recovered_after_the_welcome() {
+    let mut server = server(Vec::new());
+    let mut session = welcomed(&server, 1);
+    let outputs = said(&mut session, shown("alice", vec![1; 32].into()));
+    let Some(Output::Submit(login)) = outputs.last() else { panic!("{outputs:?}") };
+    let entry = vec![Command::Recover { generation: 2, skip: 0 }, login.clone()];
+    assert!(server.apply(&[Vec::new(), Vec::new(), entry]));
+    session.on_tick(Instant::now());
+    let outputs = session.outputs();
+    let is_closed = matches!(outputs[..], [Output::Send(ServerMsg::GoAway { .. }), Output::Close]);
+    assert!(is_closed, "{outputs:?}");
 }

@@ -12,12 +12,12 @@ mod rooms_cost;
 mod search;
 mod world;
 
-use crate::chat::scripts::seeds;
+use crate::chat::scripts::{seeds, up_to};
 use world::World;
 
 #[test]
 fn every_client_ends_with_every_message_once_and_every_ack_is_true() {
-    seeds(1_500, |rng| {
+    seeds(up_to(1_500), |rng| {
         let mut world = World::new(rng);
         for _ in 0..250 {
             world.step();

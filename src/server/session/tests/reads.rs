@@ -269,8 +269,8 @@ fn a_page_is_refused_if_the_user_was_removed_after_the_request() {
     let server = with_a_room();
     let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: true };
     let page = || {
-        let page = queries::history(&*server.store, &server.state, user(2), fetch);
-        decode_server(block_on(page)).unwrap()
+        let page = queries::history(&server.history, &server.state, user(2), fetch);
+        decode_server(block_on(page).unwrap()).unwrap()
     };
     assert!(matches!(page(), ServerMsg::History { runs, .. } if !runs.is_empty()));
     set_role(&server, 2, RoomRole::None);

@@ -23,7 +23,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use std::cmp::Reverse;
 use std::ops::Bound;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::timeout;
@@ -43,6 +43,7 @@ fn everything(user: UserId) -> SearchOrder {
         request: 5,
         user,
         rooms: true,
+        knows_accounts: true,
         words: Vec::new(),
         author: None,
         place: None,
@@ -53,7 +54,7 @@ fn everything(user: UserId) -> SearchOrder {
 }
 
 fn reader(server: &Server) -> Reader {
-    Reader { store: Arc::clone(&server.store), runtime: RUNTIME.handle().clone() }
+    Reader::new(server.history.clone(), RUNTIME.handle().clone())
 }
 
 /// Whether a user may read a message now.
@@ -297,8 +298,8 @@ fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
     RUNTIME.block_on(async {
         let searches = Searches::default();
         let start = || {
-            let (store, state) = (Arc::clone(&server.store), server.state.clone());
-            searches.start(store, state, everything(user(2)))
+            let (history, state) = (server.history.clone(), server.state.clone());
+            searches.start(history, state, everything(user(2)))
         };
         // More than may wait for a client that takes nothing.
         let mut running: Vec<_> = (0..limits::SEARCHES).map(|_| start().unwrap()).collect();

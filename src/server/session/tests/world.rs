@@ -9,6 +9,7 @@ use crate::chat::rooms::RoomState;
 use crate::chat::state::FORMAT;
 use crate::chat::write::RoomRole;
 use crate::raft::{Committed, Machine, SubmitError};
+use crate::server::history::History;
 use crate::server::hub::{Hub, Mailbox};
 use crate::server::placement::Destination;
 use crate::server::replica::{Replica, StateReader};
@@ -42,6 +43,7 @@ pub(super) struct Server {
     replica: Replica,
     pub hub: Hub,
     pub store: Arc<dyn Store>,
+    pub history: History,
     pub state: StateReader,
     applied: usize,
 }
@@ -52,7 +54,8 @@ impl Server {
         let hub = Hub::default();
         let load = Replica::load(Arc::clone(&store), hub.clone(), "west".to_owned());
         let (replica, state) = block_on(load).unwrap();
-        Self { replica, hub, store, state, applied: 0 }
+        let history = History::local(Arc::clone(&store));
+        Self { replica, hub, store, history, state, applied: 0 }
     }
 
     /// Applies the next entry of the log, if there is one.
@@ -285,11 +288,11 @@ impl<'a> World<'a> {
             }
             Query::Page(wanted) => {
                 let conversation = wanted.conversation;
-                let page = block_on(queries::page(&*server.store, wanted));
+                let page = block_on(queries::page(&server.history, wanted));
                 QueryResult::Page(conversation, Ok(page.unwrap()))
             }
             Query::Outcomes { device, from, to } => {
-                let found = queries::outcomes(&*server.store, &server.state, device, from, to);
+                let found = queries::outcomes(&server.history, &server.state, device, from, to);
                 QueryResult::Outcomes(Ok(block_on(found).unwrap()))
             }
             other => panic!("{other:?} was not asked for by any client"),

@@ -1,0 +1,37 @@
+//! Remembers the places of the latest messages, whichever server stores them. A client that lost
+//! its server sends its last messages again, and gets no further acknowledgement before theirs.
+//! That must not depend on their holder, which may be the lost server.
+
+use crate::chat::ids::{DeviceId, Group};
+use crate::chat::write::{SentIndex, Write};
+use crate::server::context::lock;
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
+/// Runs that are remembered: 1 MiB, and seconds of a busy cluster.
+const RUNS: usize = 16_384;
+
+#[derive(Debug, Default)]
+pub(crate) struct RecentSends(Mutex<VecDeque<SentIndex>>);
+
+impl RecentSends {
+    /// Adds the messages of an applied entry.
+    pub(crate) fn note(&self, writes: &[Write]) {
+        let mut recent = lock(&self.0);
+        for write in writes {
+            if let Write::SentIndex(sent) = write {
+                if recent.len() == RUNS {
+                    recent.pop_front();
+                }
+                recent.push_back(*sent);
+            }
+        }
+    }
+
+    pub(super) fn find(&self, device: DeviceId, group: Group, number: u64) -> Option<SentIndex> {
+        lock(&self.0).iter().copied().rfind(|sent| {
+            let numbers = sent.first_number..=sent.last_number;
+            (sent.device, sent.group) == (device, group) && numbers.contains(&number)
+        })
+    }
+}

@@ -1,0 +1,231 @@
+//! Every server serves the whole history, and says so when it cannot.
+
+use super::history::fetch;
+use super::{History, SOON, Sharded};
+use crate::harness::{Raw, ends, texts, wait_until};
+use crate::irc::socket::{Irc, said};
+use rustchat::chat::command::Target;
+use rustchat::chat::event::Outcome;
+use rustchat::chat::ids::{ConversationId, DeviceId, MessageId};
+use rustchat::chat::message::{Body, Run};
+use rustchat::chat::refusal::Refusal;
+use rustchat::chat::shards::RANGE_MESSAGES;
+use rustchat::wire::message::{
+    ACCOUNTS, ClientMsg, Cursor, EDITS, Fetch, ROOMS, Search, ServerMsg,
+};
+use std::net::SocketAddr;
+
+/// The servers 1 and 2 share the history, and [`EMPTY`] has none of it.
+const CAPACITIES: &[u32] = &[1, 1, 0];
+const EMPTY: u32 = 3;
+const PASSWORD: &str = "the password of alice";
+
+/// A new device of alice at [`EMPTY`], which is pushed all messages.
+fn new_device(cluster: &Sharded, history: &History) -> Raw {
+    let (address, device) = (cluster.address(EMPTY), DeviceId(rand::random()));
+    let mut raw = Raw::connect_with(address, device, ROOMS | EDITS | ACCOUNTS);
+    raw.login("alice", PASSWORD);
+    let cursor = Cursor { cluster: raw.challenge.0, generation: 1, positions: Vec::new() };
+    let have = history.rooms.iter().map(|room| (*room, 0)).collect();
+    raw.send(&ClientMsg::Resume { cursor, have });
+    raw
+}
+
+/// Restarts [`EMPTY`] with an IRC gateway. It forgets the places of the latest messages.
+fn restart_with_irc(cluster: &mut Sharded) -> SocketAddr {
+    let irc = SocketAddr::from((cluster.host(EMPTY), 6667));
+    cluster.signal(EMPTY, "TERM");
+    assert!(cluster.node(EMPTY).ended(SOON).success());
+    cluster.node(EMPTY).start(&["--irc", &irc.to_string()]);
+    cluster.settled();
+    irc
+}
+
+/// A room whose first messages only this server holds, and its name.
+fn room_at(cluster: &Sharded, history: &History, node_id: u32) -> (ConversationId, String) {
+    let at = history.rooms.iter().position(|room| cluster.holders(*room, 1) == [node_id]).unwrap();
+    (history.rooms[at], format!("#r{at:03}"))
+}
+
+/// The pushes of a room up to a seq, which must have no gap.
+fn pushed(raw: &mut Raw, room: ConversationId, upto: u64) -> Vec<Run> {
+    let (mut all, mut next) = (Vec::new(), 1);
+    raw.until("the pushes of a room", |message| {
+        let ServerMsg::Push { runs, .. } = message else { return None };
+        for run in runs.into_iter().filter(|run| run.conversation == room) {
+            assert_eq!(run.first_seq, next);
+            next = run.last_seq() + 1;
+            all.push(run);
+        }
+        (next > upto).then_some(())
+    });
+    all
+}
+
+/// The answer to a fetch or a search.
+fn ask(raw: &mut Raw, request: &ClientMsg) -> Result<Vec<Run>, Refusal> {
+    raw.send(request);
+    let mut found = Vec::new();
+    loop {
+        match raw.receive() {
+            ServerMsg::Matches(matches) => found.extend(matches.runs),
+            ServerMsg::Searched { .. } => return Ok(found),
+            ServerMsg::History { runs, .. } => return Ok(runs),
+            ServerMsg::Refused { refusal, .. } => return Err(refusal),
+            _ => {}
+        }
+    }
+}
+
+fn search(raw: &mut Raw, words: &str) -> Vec<(u64, Body)> {
+    let search = Search { request: 1, words: vec![words.to_owned()], ..Search::default() };
+    let found = ask(raw, &ClientMsg::Search(search)).unwrap();
+    found.into_iter().map(|run| (run.first_seq, run.bodies[0].clone())).collect()
+}
+
+const fn by_id(conversation: ConversationId, message: MessageId) -> ClientMsg {
+    ClientMsg::FetchMessage { request: 1, conversation, message }
+}
+
+/// Sends a room's first text again, as a client does that has missed its acknowledgement.
+fn resend(cluster: &Sharded, history: &History, room: ConversationId) -> Outcome {
+    let (mut raw, number) =
+        (history.connect(cluster, EMPTY), history.messages[&(room, 2)].0.number);
+    raw.say(Target::Conversation(room), number, &["again"]);
+    raw.ack(number).outcomes[0].outcome
+}
+
+#[test]
+fn a_server_without_history_serves_a_room_of_several_ranges() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 16, 2);
+    let is_split = |room: &ConversationId| {
+        cluster.holders(*room, 1) != cluster.holders(*room, RANGE_MESSAGES + 1)
+    };
+    let at = history.rooms.iter().position(is_split).unwrap();
+    let (room, to) = (history.rooms[at], Target::Conversation(history.rooms[at]));
+    let (id, first) = history.messages[&(room, 2)].clone();
+    history.send(&cluster, 1, &vec![(to, Body::text("x")); RANGE_MESSAGES as usize]);
+    history.send(&cluster, 1, &[(to, Body::edit("Résumé", id)), (to, Body::text("resume"))]);
+    let (irc, last) = (restart_with_irc(&mut cluster), history.last_seq(room));
+    history.check_all(&cluster);
+
+    let mut raw = new_device(&cluster, &history);
+    pushed(&mut raw, room, last);
+    assert_eq!(
+        search(&mut raw, "resume"),
+        [(last, Body::text("resume")), (2, Body::text("Résumé"))]
+    );
+    assert_eq!(search(&mut raw, "message").len(), 31, "all but the edited one");
+    assert_eq!(ask(&mut raw, &by_id(room, id)).unwrap()[0].bodies, [first]);
+    let unknown = MessageId { number: 1 << 40, ..id };
+    assert_eq!(ask(&mut raw, &by_id(room, unknown)), Err(Refusal::NoSuchMessage));
+    assert!(matches!(resend(&cluster, &history, room), Outcome::Committed { first_seq: 2, .. }));
+
+    let mut irc = Irc::log_in(irc, "alice", PASSWORD, "batch draft/chathistory server-time");
+    irc.expect(" 376 ");
+    irc.send(&format!("CHATHISTORY LATEST #r{:03} * 10", (at + 1) % 16));
+    assert_eq!(said(&irc.until("BATCH -")).len(), 2);
+}
+
+#[test]
+fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
+    let mut cluster = Sharded::start(&[1, 0, 0], 2);
+    let history = History::fill(&cluster, 16, 3);
+    // Without the second attempts of `History::check`.
+    let check = |raw: &mut Raw| {
+        let pages = history.rooms.iter().flat_map(|room| fetch(raw, *room, 4).expect("a page"));
+        assert_eq!(history.messages, pages.collect());
+    };
+    let mut raw = history.connect(&cluster, 1);
+    for (node_id, capacity) in [(2, "1"), (3, "1"), (1, "0")] {
+        cluster.set(node_id, &[("capacity", capacity)]);
+    }
+    wait_until(SOON, "server 1 has given up its history", || {
+        check(&mut raw);
+        cluster.part(1).held.is_empty().then_some(())
+    });
+    cluster.settled();
+    let follower = if cluster.leader().seat == 2 { 3 } else { 2 };
+    let mut raw = history.connect(&cluster, 1);
+    cluster.signal(follower, "STOP");
+    check(&mut raw);
+    cluster.kill(follower);
+    check(&mut raw);
+}
+
+#[test]
+fn without_a_holder_clients_stay_write_and_catch_up_later() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let irc = restart_with_irc(&mut cluster);
+    let history = History::fill(&cluster, 16, 2);
+    let ((down, name), (up, _)) = (room_at(&cluster, &history, 1), room_at(&cluster, &history, 2));
+    cluster.kill(1);
+    cluster.leader();
+
+    let alice = cluster.person("alice").known();
+    let found = alice.command("search", &["message"]);
+    assert!(ends(&found, 75).contains("servers that hold them are down"));
+    let reachable = history.rooms.iter().filter(|room| cluster.holders(**room, 1) == [2]);
+    assert_eq!(texts(&found).0.lines().count(), 2 * reachable.count());
+    assert!(ends(&alice.command("export", &[&name]), 75).contains("are down"));
+    let mut irc = Irc::log_in(irc, "alice", PASSWORD, "batch draft/chathistory server-time");
+    irc.expect(" 376 ");
+    irc.ask(&format!("CHATHISTORY LATEST {name} * 10"), "FAIL CHATHISTORY MESSAGE_ERROR");
+    irc.ask("PING here", "PONG");
+    assert!(matches!(resend(&cluster, &history, down), Outcome::Committed { first_seq: 2, .. }));
+    let page = Fetch { request: 1, conversation: down, from: 1, to: 3, current: false };
+    let mut older = history.connect(&cluster, EMPTY);
+    assert_eq!(ask(&mut older, &ClientMsg::Fetch(page)), Err(Refusal::Overloaded));
+
+    let mut raw = new_device(&cluster, &history);
+    pushed(&mut raw, up, 3);
+    let unknown = MessageId { number: 1 << 40, ..history.messages[&(down, 2)].0 };
+    for request in [ClientMsg::Fetch(page), by_id(down, unknown)] {
+        assert_eq!(ask(&mut raw, &request), Err(Refusal::HistoryUnavailable));
+    }
+    raw.say(Target::Conversation(down), 1, &["meanwhile"]);
+    assert!(matches!(raw.ack(1).outcomes[0].outcome, Outcome::Committed { first_seq: 4, .. }));
+    cluster.up(1);
+    pushed(&mut raw, down, 3);
+}
+
+#[test]
+fn lost_messages_get_stand_ins_that_hide_no_others() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 16, 2);
+    let (room, name) = room_at(&cluster, &history, 1);
+    // Every server stores an edit, so it outlives the messages around it.
+    let edit = Body::edit("edited", history.messages[&(room, 2)].0);
+    history.send(&cluster, 2, &[(Target::Conversation(room), edit)]);
+    history.write_to(&cluster, 2, &[room], 600);
+    cluster.same_state();
+    restart_with_irc(&mut cluster);
+    cluster.lose_disk(1);
+    cluster.eventually(&["member", "remove", "1", "--yes", "--accept-loss"]);
+    wait_until(SOON, "server 2 takes over", || (cluster.holders(room, 1) == [2]).then_some(()));
+    history.send(&cluster, 2, &[(Target::Conversation(room), Body::text("afterwards"))]);
+
+    let mut raw = new_device(&cluster, &history);
+    let runs = pushed(&mut raw, room, 605);
+    assert!(runs.is_sorted_by_key(|run| run.at_ms) && !runs.iter().any(Run::is_placeholder));
+    let stored = runs.iter().filter(|run| run.sender_name != "(lost)");
+    assert_eq!(stored.map(|run| run.first_seq).collect::<Vec<_>>(), [4, 605]);
+    assert_eq!(search(&mut raw, "afterwards"), [(605, Body::text("afterwards"))]);
+    // As a client without the newer refusals is told.
+    assert_eq!(resend(&cluster, &history, room), Outcome::Refused(Refusal::NoSuchConversation));
+    let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);
+    assert!(exported.contains("afterwards") && exported.contains("lost"), "{exported}");
+}
+
+#[test]
+fn the_messages_of_a_user_are_exported_and_deleted_on_all_holders() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    History::fill(&cluster, 16, 2);
+    assert_eq!(cluster.done(&["user", "export", "alice"]).matches("message 00").count(), 32);
+    cluster.done(&["user", "delete", "alice", "--messages", "--yes"]);
+    cluster.same_state();
+    for stored in cluster.stop_and_dump_all().values() {
+        assert!(!stored.is_empty() && stored.values().all(|text| !text.contains("message 00")));
+    }
+}
