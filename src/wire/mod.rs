@@ -1,5 +1,8 @@
 //! Encodes and decodes everything that is sent or stored. Only this module uses the protobuf types
 //! and TCP frames; the rest of the program uses the types defined here.
+//!
+//! `client`, `discovery`, `link`, `log`, `peer` and `types` each have the codec and the conversions
+//! for the file of that name in `proto/`.
 
 pub(crate) mod certificate;
 pub mod client;
@@ -17,6 +20,7 @@ pub mod probe;
 pub(crate) mod proof;
 pub mod raft;
 pub mod record;
+pub mod shard_status;
 pub mod space_status;
 pub mod statement;
 pub mod stored;
@@ -30,6 +34,7 @@ mod pb;
 pub(crate) mod random;
 #[cfg(test)]
 mod tests;
+mod types;
 mod weigh;
 
 /// The protobuf descriptors of all files in `proto/`, as an encoded `FileDescriptorSet`, for

@@ -88,11 +88,13 @@ pub enum Table {
     /// and seq, big-endian. Also the exports of messages for rooms of other clusters, by a
     /// placeholder for the cluster and their position. A store makes these rows itself.
     Edits = 14,
+    /// One row, once the history was sharded: which servers hold which part.
+    Shards = 15,
 }
 
 impl Table {
     /// In the order of their numbers; without [`Table::Edits`], whose rows never leave a store.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Meta,
         Self::Users,
         Self::Devices,
@@ -106,6 +108,7 @@ impl Table {
         Self::Exports,
         Self::Rooms,
         Self::RoomMembers,
+        Self::Shards,
     ];
 
     #[must_use]

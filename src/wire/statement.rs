@@ -93,6 +93,8 @@ pub struct Status {
     pub backup_at_ms: Option<u64>,
     /// Its cluster is a restored copy for inspection.
     pub is_copy: bool,
+    /// `None` from versions without sharding.
+    pub shards: Option<super::shard_status::ShardStatus>,
 }
 
 /// Another cluster as one server sees it. Most of this is in the log, but only the leader has a

@@ -8,7 +8,7 @@ use crate::chat::message::Run;
 use crate::chat::write::{self, SentIndex, Write};
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// Key of the only row of [`Table::Meta`]. Not empty, because not every store accepts empty keys.
+/// Key in the tables that have one row. Not empty, because not every store accepts empty keys.
 const META_KEY: &[u8] = &[0];
 
 /// The rows for one write of the entry at `log_index`. Messages and exports have a second row, by
@@ -18,6 +18,7 @@ pub fn rows(log_index: u64, write: &Write) -> Vec<Row> {
     let row = |table, key, value| vec![Row { table, key, value }];
     match write {
         Write::Meta(m) => row(Table::Meta, META_KEY.into(), value::<_, pb::MetaRow>(m)),
+        Write::Shards(s) => row(Table::Shards, META_KEY.into(), value::<_, pb::ShardsRow>(s)),
         Write::User(u) => row(Table::Users, user_key(u.id), value::<_, pb::UserRow>(u)),
         Write::Device(d) => row(Table::Devices, device_key(d.id), value::<_, pb::DeviceRow>(d)),
         Write::Conversation(c) => {
@@ -55,6 +56,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
         Table::Meta => {
             (Write::Meta(read_value::<pb::MetaRow, _>(value)?), Bytes::from_static(META_KEY))
         }
+        Table::Shards => (Write::Shards(read_value::<pb::ShardsRow, _>(value)?), META_KEY.into()),
         Table::Users => {
             let user: write::User = read_value::<pb::UserRow, _>(value)?;
             let key = user_key(user.id);

@@ -100,13 +100,27 @@ impl SnapshotWanted {
     }
 }
 
+impl From<Row> for pb::Row {
+    fn from(row: Row) -> Self {
+        Self { table: row.table as u32, key: row.key, value: row.value }
+    }
+}
+
+impl TryFrom<pb::Row> for Row {
+    type Error = WireError;
+
+    fn try_from(row: pb::Row) -> Result<Self, WireError> {
+        let table = Table::from_number(row.table).ok_or(WireError::Unknown("table"))?;
+        Ok(Self { table, key: row.key, value: row.value })
+    }
+}
+
 impl SnapshotRows {
     #[must_use]
     pub fn encode(self) -> Bytes {
-        let row = |r: Row| pb::Row { table: r.table as u32, key: r.key, value: r.value };
         convert::write(&pb::SnapshotRows {
             session: self.session,
-            rows: self.rows.into_iter().map(row).collect(),
+            rows: self.rows.into_iter().map(Into::into).collect(),
             last: self.last,
             number: self.number,
             all: self.all,
@@ -115,14 +129,10 @@ impl SnapshotRows {
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let m: pb::SnapshotRows = convert::read(bytes)?;
-        let row = |r: pb::Row| -> Result<Row, WireError> {
-            let table = Table::from_number(r.table).ok_or(WireError::Unknown("table"))?;
-            Ok(Row { table, key: r.key, value: r.value })
-        };
         Ok(Self {
             session: m.session,
             number: m.number,
-            rows: m.rows.into_iter().map(row).collect::<Result<_, _>>()?,
+            rows: convert::all(m.rows)?,
             all: m.all,
             last: m.last,
         })

@@ -1,8 +1,8 @@
 //! Random commands, rows and checkpoints.
 
 use super::{
-    blob, body, cluster, conversation, device, list, number, refusal, rooms, runs, some, target,
-    text, user,
+    blob, body, cluster, conversation, device, list, number, refusal, rooms, runs, some, space,
+    target, text, user,
 };
 use crate::chat::command::{
     AccountCommand, AddDevice, AddRemoteUser, AddToken, Advance, Attach, ChangeUser, Command,
@@ -36,7 +36,7 @@ pub(crate) fn command(rng: &mut StdRng) -> Command {
         (user(rng), device(rng), rng.random(), blob(rng, 20));
     let (session, after) = (LoginId(rng.random()), rng.random());
     let (by, change) = (session_ref(rng), ChangeId(rng.random()));
-    match rng.random_range(0..15) {
+    match rng.random_range(0..17) {
         0 => Command::InitCluster { cluster: cluster(rng), name: text(rng) },
         1 => {
             let (name, password_hash) = (text(rng), text(rng));
@@ -90,6 +90,8 @@ pub(crate) fn command(rng: &mut StdRng) -> Command {
         11 => link_command(rng),
         12 => Command::ChangeRoom(rooms::change(rng)),
         13 => Command::Account(account_command(rng)),
+        14 => Command::Space(space::command(rng)),
+        15 => Command::Shards(space::shard_command(rng)),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
 }
@@ -255,7 +257,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         former: list(rng, 0, cluster),
         registration: registration(rng),
         invitations: list(rng, 0, invitation),
-        space: Default::default(),
+        space: space::of_cluster(rng),
     }
 }
 
@@ -274,7 +276,7 @@ fn user_row(rng: &mut StdRng) -> write::User {
         registered_at_ms: rng.random(),
         passwords: rng.random(),
         account: some(rng, account).unwrap_or_default(),
-        space: Default::default(),
+        space: space::of_user(rng),
     }
 }
 
@@ -306,7 +308,7 @@ fn device_row(rng: &mut StdRng) -> write::Device {
 
 pub(crate) fn write(rng: &mut StdRng) -> Write {
     let (user, device, conversation) = (user(rng), device(rng), conversation(rng));
-    match rng.random_range(0..12) {
+    match rng.random_range(0..13) {
         0 => Write::Meta(meta(rng)),
         1 => Write::User(user_row(rng)),
         2 => Write::Device(device_row(rng)),
@@ -316,7 +318,7 @@ pub(crate) fn write(rng: &mut StdRng) -> Write {
             last_seq: rng.random(),
             last_at_ms: rng.random(),
             trail: list(rng, 0, stretch),
-            space: Default::default(),
+            space: space::of_history(rng),
         }),
         4 => {
             let (delivered, read) = (rng.random(), rng.random());
@@ -328,11 +330,12 @@ pub(crate) fn write(rng: &mut StdRng) -> Write {
             last_number: rng.random(),
             refusals: list(rng, 0, |rng| (rng.random(), refusal(rng))),
             unplaced: list(rng, 0, unplaced),
-            space: Default::default(),
+            space: space::of_device(rng),
         }),
         7 => Write::Link(link(rng)),
         9 => Write::Room(rooms::room(rng)),
         10 => Write::RoomMember(rooms::room_member(rng)),
+        11 => Write::Shards(space::shard_map(rng)),
         8 => Write::Exports {
             link: rng.random_range(1..64),
             first: number(rng),

@@ -4,6 +4,7 @@ mod links;
 mod log;
 mod presence;
 mod rooms;
+mod space;
 mod views;
 
 pub(crate) use links::{link_answer, link_ask};
@@ -444,6 +445,7 @@ fn status(rng: &mut StdRng) -> Status {
         registration: rng.random::<u8>().to_string(),
         backup_at_ms: rng.random::<bool>().then(|| rng.random()),
         is_copy: rng.random(),
+        shards: rng.random::<bool>().then(|| views::shards(rng)),
     }
 }
 

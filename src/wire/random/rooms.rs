@@ -79,7 +79,7 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         open_topic: rng.random(),
         created_at_ms: rng.random(),
         topic_set: some(rng, |rng| (user(rng), rng.random())),
-        space: Default::default(),
+        space: super::space::of_history(rng),
         original: some(rng, |rng| OriginalRoom {
             link: number(rng),
             id: conversation(rng),

@@ -1,19 +1,19 @@
 //! Other clusters: their rows, the commands about them, and exports.
 
-use super::chat::refusal;
-use super::rooms::{role, role_number};
-use super::{
-    all, bytes, bytes_or_empty, change, cluster, cluster_or_zero, clusters_from, clusters_to,
-    device, each, fixed, fixed_or_zero, need, range, user,
-};
 use crate::chat::command::{AddRemoteUser, Import, ObserveCluster, TrustCluster};
 use crate::chat::ids::{ChangeId, ConversationId, DeviceId};
 use crate::chat::link::{
     Export, Exported, Imported, Link, Marks, Messages, NewsPlace, RoomExport, RoomNews,
     SharedSettings, Stop, Trust, UnseenRun,
 };
+use crate::wire::convert::{
+    all, bytes, bytes_or_empty, change, cluster, cluster_or_zero, clusters_from, clusters_to,
+    device, each, fixed, fixed_or_zero, need, range, user,
+};
 use crate::wire::pb::export::Export as Kind;
 use crate::wire::pb::exported_room::News;
+use crate::wire::types::refusal;
+use crate::wire::types::rooms::{role, role_number};
 use crate::wire::{WireError, pb};
 
 impl From<&Export> for pb::Export {
@@ -281,7 +281,7 @@ impl TryFrom<pb::LinkRow> for Link {
     }
 }
 
-pub(super) fn trust_number(trust: Trust) -> u32 {
+pub(in crate::wire) fn trust_number(trust: Trust) -> u32 {
     match trust {
         Trust::Seen => 0,
         Trust::Trusted => 1,
@@ -290,7 +290,7 @@ pub(super) fn trust_number(trust: Trust) -> u32 {
     }
 }
 
-pub(super) fn trust(number: u32) -> Result<Trust, WireError> {
+pub(in crate::wire) fn trust(number: u32) -> Result<Trust, WireError> {
     match number {
         0 => Ok(Trust::Seen),
         1 => Ok(Trust::Trusted),
@@ -299,14 +299,14 @@ pub(super) fn trust(number: u32) -> Result<Trust, WireError> {
     }
 }
 
-pub(super) fn stop_number(stop: Stop) -> u32 {
+pub(in crate::wire) fn stop_number(stop: Stop) -> u32 {
     match stop {
         Stop::OtherHistory => 1,
         Stop::RolledBack => 2,
     }
 }
 
-pub(super) fn stop(number: u32) -> Result<Stop, WireError> {
+pub(in crate::wire) fn stop(number: u32) -> Result<Stop, WireError> {
     match number {
         1 => Ok(Stop::OtherHistory),
         2 => Ok(Stop::RolledBack),

@@ -1,16 +1,16 @@
 //! Commands in the log.
 
-use super::chat::target;
-use super::{
-    all, bytes, bytes_or_empty, change, cluster, device, each, fixed, fixed_or_none, group, login,
-    need, user,
-};
 use crate::chat::command::{
     AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SessionRef, SetPassword,
 };
 use crate::chat::ids::ConversationId;
 use crate::chat::write::{Invitation, Registration};
+use crate::wire::convert::{
+    all, bytes, bytes_or_empty, change, cluster, device, each, fixed, fixed_or_none, group, login,
+    need, user,
+};
 use crate::wire::pb::command::Command as Kind;
+use crate::wire::types::target;
 use crate::wire::{WireError, pb};
 use bytes::Bytes;
 
@@ -37,6 +37,7 @@ impl From<&Command> for Kind {
             }
             Command::Invite(invitation) => Self::Invite(invitation.into()),
             Command::Space(command) => Self::Space(command.into()),
+            Command::Shards(command) => Self::Shards(command.into()),
             Command::Send(send) => Self::Send(send.into()),
             Command::Marks(marks) => Self::Marks(pb::AdvanceMarks { marks: each(marks) }),
             Command::SetFormat(format) => Self::RaiseFormat(pb::RaiseFormat { format: *format }),
@@ -57,7 +58,7 @@ impl From<&Command> for Kind {
                 Self::Resume(pb::LinkOrder { cluster: bytes(&cluster.0) })
             }
             Command::StopLink { cluster, why } => {
-                let why = super::link::stop_number(*why);
+                let why = crate::wire::link::records::stop_number(*why);
                 Self::StopLink(pb::StopLink { cluster: bytes(&cluster.0), why })
             }
             Command::Rewind { cluster, generation } => {
@@ -201,9 +202,10 @@ impl TryFrom<pb::Command> for Command {
             Kind::Trust(trusting) => Self::Trust(trusting.try_into()?),
             Kind::Distrust(order) => Self::Distrust { cluster: cluster(&order.cluster)? },
             Kind::Resume(order) => Self::Resume { cluster: cluster(&order.cluster)? },
-            Kind::StopLink(s) => {
-                Self::StopLink { cluster: cluster(&s.cluster)?, why: super::link::stop(s.why)? }
-            }
+            Kind::StopLink(s) => Self::StopLink {
+                cluster: cluster(&s.cluster)?,
+                why: crate::wire::link::records::stop(s.why)?,
+            },
             Kind::Rewind(r) => {
                 Self::Rewind { cluster: cluster(&r.cluster)?, generation: r.generation }
             }
@@ -213,6 +215,7 @@ impl TryFrom<pb::Command> for Command {
                 Self::SetLinkFeatures { cluster: cluster(&f.cluster)?, features: f.features }
             }
             Kind::Space(command) => Self::Space(command.try_into()?),
+            Kind::Shards(command) => Self::Shards(command.try_into()?),
             Kind::Recover(r) => Self::Recover { generation: r.generation, skip: r.skip },
         })
     }
@@ -220,11 +223,11 @@ impl TryFrom<pb::Command> for Command {
 
 /// Copies a key. The state keeps it permanently, and a slice would keep the whole log entry in
 /// memory.
-pub(super) fn own(key: &Bytes) -> Bytes {
+pub(in crate::wire) fn own(key: &Bytes) -> Bytes {
     bytes(key)
 }
 
-pub(super) fn registration_number(registration: Registration) -> u32 {
+pub(in crate::wire) fn registration_number(registration: Registration) -> u32 {
     match registration {
         Registration::Open => 0,
         Registration::Invite => 1,
@@ -232,7 +235,7 @@ pub(super) fn registration_number(registration: Registration) -> u32 {
     }
 }
 
-pub(super) fn registration(number: u32) -> Result<Registration, WireError> {
+pub(in crate::wire) fn registration(number: u32) -> Result<Registration, WireError> {
     match number {
         0 => Ok(Registration::Open),
         1 => Ok(Registration::Invite),

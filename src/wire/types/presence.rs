@@ -1,8 +1,8 @@
 //! Who is online and who is writing.
 
-use super::{bytes, cluster, user};
 use crate::chat::ids::{ConversationId, UserId};
 use crate::limits;
+use crate::wire::convert::{bytes, cluster, user};
 use crate::wire::presence::{LinkPresence, PeerPresence, PresenceNews, Writer};
 use crate::wire::{WireError, pb};
 use std::collections::BTreeSet;

@@ -1,19 +1,19 @@
 //! Messages from servers.
 
-use super::chat::{kind, kind_number, outcome_fields, refusal};
-use super::rooms::{role, role_number};
-use super::{
-    all, bytes, bytes_or_empty, cluster, cluster_or_zero, clusters_from, clusters_to, device, each,
-    fixed, fixed_or_zero, group, need, range, user,
-};
 use crate::chat::event::Outcome;
 use crate::chat::ids::{ConversationId, Group, Position, UserId};
 use crate::chat::message::Run;
+use crate::wire::convert::{
+    all, bytes, bytes_or_empty, cluster, cluster_or_zero, clusters_from, clusters_to, device, each,
+    fixed, fixed_or_zero, group, need, range, user,
+};
 use crate::wire::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, Matches, Member,
     OutcomeRun, Ready, ServerMsg, Welcome, Where,
 };
 use crate::wire::pb::server_frame::Frame;
+use crate::wire::types::rooms::{role, role_number};
+use crate::wire::types::{kind, kind_number, outcome_fields, refusal};
 use crate::wire::{WireError, pb};
 use bytes::Bytes;
 

@@ -1,16 +1,16 @@
 //! Rooms: rows, commands and what clients are told.
 
-use super::space::{or_default, unless_default};
-use super::{bytes, bytes_or_empty, change, fixed_or_zero, need, user};
 use crate::chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::name::RoomName;
 use crate::chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
+use crate::wire::convert::{bytes, bytes_or_empty, change, fixed_or_zero, need, user};
+use crate::wire::log::space::{or_default, unless_default};
 use crate::wire::message::RoomInfo;
 use crate::wire::pb::room_action::Action;
 use crate::wire::{WireError, pb};
 
-pub(super) fn role_number(role: RoomRole) -> u32 {
+pub(in crate::wire) fn role_number(role: RoomRole) -> u32 {
     match role {
         RoomRole::None => 0,
         RoomRole::Invited => 1,
@@ -21,7 +21,7 @@ pub(super) fn role_number(role: RoomRole) -> u32 {
     }
 }
 
-pub(super) fn role(number: u32) -> Result<RoomRole, WireError> {
+pub(in crate::wire) fn role(number: u32) -> Result<RoomRole, WireError> {
     match number {
         0 => Ok(RoomRole::None),
         1 => Ok(RoomRole::Invited),
@@ -228,14 +228,16 @@ impl TryFrom<pb::RoomAction> for RoomAction {
 }
 
 /// Both are unset for an administrator.
-pub(super) fn requester_fields(by: &Requester) -> (Option<pb::UserId>, Option<pb::Speaker>) {
+pub(in crate::wire) fn requester_fields(
+    by: &Requester,
+) -> (Option<pb::UserId>, Option<pb::Speaker>) {
     match by {
         Requester::User { user, by } => (Some(user.into()), Some(by.into())),
         Requester::Operator => (None, None),
     }
 }
 
-pub(super) fn requester(
+pub(in crate::wire) fn requester(
     user: Option<pb::UserId>,
     by: Option<pb::Speaker>,
 ) -> Result<Requester, WireError> {

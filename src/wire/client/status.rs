@@ -1,7 +1,7 @@
 //! A server's report about itself.
 
-use super::{all, bytes_or_empty, cluster_or_zero, each, need};
 use crate::wire::code::EventKind;
+use crate::wire::convert::{all, bytes_or_empty, cluster_or_zero, each, need};
 use crate::wire::statement::{
     Elections, Event, LastLeader, LinkView, Load, MemberView, PeerView, Status,
 };
@@ -57,6 +57,7 @@ impl From<&Status> for pb::Status {
             registration: s.registration.clone(),
             backup_at_ms: s.backup_at_ms,
             is_copy: s.is_copy,
+            shards: s.shards.as_ref().map(Into::into),
         }
     }
 }
@@ -113,6 +114,7 @@ impl TryFrom<pb::Status> for Status {
             registration: s.registration,
             backup_at_ms: s.backup_at_ms,
             is_copy: s.is_copy,
+            shards: s.shards.map(TryInto::try_into).transpose()?,
         })
     }
 }

@@ -1,15 +1,17 @@
 //! Messages from clients.
 
-use super::chat::target;
-use super::{all, bytes, cluster_or_none, device, each, fixed_or_none, group, range};
-use super::{cluster_or_zero, need, user};
 use crate::chat::ids::{ConversationId, DeviceId, Position, UserId};
 use crate::limits;
+use crate::wire::convert::{
+    all, bytes, cluster_or_none, device, each, fixed_or_none, group, range,
+};
+use crate::wire::convert::{cluster_or_zero, need, user};
 use crate::wire::message::{
     ChangePassword, ClientMsg, Credentials, Cursor, Fetch, Hello, MarkEntry, PublicKey, Purpose,
     Search, SendRun,
 };
 use crate::wire::pb::client_frame::Frame;
+use crate::wire::types::target;
 use crate::wire::{WireError, pb};
 use bytes::Bytes;
 
@@ -294,7 +296,7 @@ impl TryFrom<pb::Hello> for Hello {
 impl From<&Cursor> for pb::Cursor {
     fn from(c: &Cursor) -> Self {
         Self {
-            cluster: super::bytes_or_empty(&c.cluster.0),
+            cluster: crate::wire::convert::bytes_or_empty(&c.cluster.0),
             generation: c.generation,
             positions: each(&c.positions),
         }

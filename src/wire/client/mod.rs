@@ -1,5 +1,9 @@
 //! Encodes and decodes the messages between clients and servers.
 
+mod from_client;
+mod from_server;
+mod status;
+
 use super::message::{ClientMsg, ServerMsg};
 use super::{WireError, convert, pb, stored, weigh};
 use crate::chat::event::Outcome;
@@ -128,6 +132,8 @@ pub(crate) fn with_older_refusals(mut message: ServerMsg) -> ServerMsg {
     let older = |refusal| match refusal {
         Refusal::Disabled => Refusal::BadCredentials,
         Refusal::OverQuota => Refusal::BodySize,
+        Refusal::HistoryUnavailable => Refusal::Overloaded,
+        Refusal::MessageLost => Refusal::NoSuchConversation,
         known => known,
     };
     match &mut message {

@@ -1,4 +1,10 @@
-//! Encodes and decodes commands, the items of a log entry.
+//! Encodes and decodes commands, the items of a log entry, and converts the rows of the store.
+
+mod accounts;
+mod commands;
+mod rows;
+mod shards;
+pub(super) mod space;
 
 use super::{WireError, convert, pb};
 use crate::chat::command::Command;

@@ -1,21 +1,10 @@
-//! Converts between the protobuf types and the program's own. Encoding cannot fail. Decoding checks
-//! lengths, ranges and enum values, so that the rest of the program never sees invalid ones.
-
-mod accounts;
-pub(super) mod chat;
-mod client;
-mod command;
-mod link;
-mod presence;
-mod rooms;
-mod rows;
-mod server;
-mod space;
-mod status;
+//! Converts single fields between the protobuf types and the program's own. Encoding cannot fail.
+//! Decoding checks lengths and ranges, so that the rest of the program never sees invalid ones.
 
 use super::message::ServerAddress;
 use super::{WireError, pb};
 use crate::chat::ids::{ChangeId, ClusterId, DeviceId, Group, LoginId, UserId};
+use crate::chat::shards::Slots;
 use crate::limits;
 use bytes::Bytes;
 use prost::Message;
@@ -167,4 +156,9 @@ impl TryFrom<pb::ServerAddress> for ServerAddress {
     fn try_from(a: pb::ServerAddress) -> Result<Self, WireError> {
         Ok(Self { seat: a.seat, host: a.host, client: port(a.client)?, peer: port(a.peer)? })
     }
+}
+
+/// Empty for no slot.
+pub(super) fn slots(bytes: &[u8]) -> Result<Slots, WireError> {
+    fixed_or_zero(bytes, "slots").map(Slots)
 }

@@ -1,17 +1,17 @@
 //! Rows of the store.
 
 use super::accounts::account_row;
-use super::chat::{kind, kind_number, refusal};
-use super::command::{own, registration, registration_number};
+use super::commands::{own, registration, registration_number};
 use super::space::{or_default, unless_default};
-use super::{
-    all, bytes, bytes_or_empty, cluster_or_zero, clusters_from, clusters_to, device, each, fixed,
-    group, login, range, user,
-};
 use crate::chat::ids::ConversationId;
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
 use crate::chat::write::{Conversation, Device, Kind, Mark, Meta, Sent, Unplaced, User};
+use crate::wire::convert::{
+    all, bytes, bytes_or_empty, cluster_or_zero, clusters_from, clusters_to, device, each, fixed,
+    group, login, range, user,
+};
+use crate::wire::types::{kind, kind_number, refusal};
 use crate::wire::{WireError, pb};
 
 impl From<&Meta> for pb::MetaRow {

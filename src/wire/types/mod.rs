@@ -1,12 +1,15 @@
-//! Messages, runs and targets.
+//! What the protocols have in common: messages, runs and targets.
 
-use super::{all, bytes, cluster, device, each, group, need, range, user};
+mod presence;
+pub(super) mod rooms;
+
 use crate::chat::command::Target;
 use crate::chat::event::Outcome;
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{Body, Run};
 use crate::chat::refusal::Refusal;
 use crate::chat::write::Kind;
+use crate::wire::convert::{all, bytes, cluster, device, each, group, need, range, user};
 use crate::wire::{WireError, pb};
 
 impl From<&MessageId> for pb::MessageId {

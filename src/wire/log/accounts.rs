@@ -1,12 +1,12 @@
 //! Commands about users and their devices, and what they add to the rows.
 
-use super::rooms::{requester, requester_fields};
-use super::{all, bytes, change, device, each, fixed, need, user};
 use crate::chat::command::{AccountCommand, AddToken, ChangeUser, Erase, HookPost, UserAction};
 use crate::chat::ids::{ConversationId, DeviceId};
 use crate::chat::write::{Account, RecentPost, Token, UserStatus};
+use crate::wire::convert::{all, bytes, change, device, each, fixed, need, user};
 use crate::wire::pb::account_command::Command as Kind;
 use crate::wire::pb::change_user::Action;
+use crate::wire::types::rooms::{requester, requester_fields};
 use crate::wire::{WireError, pb};
 
 impl From<&AccountCommand> for pb::AccountCommand {
@@ -177,7 +177,7 @@ const fn status_number(status: UserStatus) -> u32 {
 }
 
 /// `None` for the default, so that rows of earlier formats keep their bytes.
-pub(super) fn account_row(a: &Account) -> Option<pb::AccountRow> {
+pub(in crate::wire) fn account_row(a: &Account) -> Option<pb::AccountRow> {
     let time = |&(id, at_ms): &(ConversationId, u64)| pb::ReadTimeRow { conversation: id.0, at_ms };
     (*a != Account::default()).then(|| pb::AccountRow {
         status: status_number(a.status),

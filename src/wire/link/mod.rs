@@ -1,5 +1,7 @@
 //! Encodes and decodes the messages between clusters; `proto/link.proto` describes them.
 
+pub(super) mod records;
+
 use super::message::Challenge;
 use super::presence::LinkPresence;
 use super::{WireError, convert, pb, weigh};

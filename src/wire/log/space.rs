@@ -1,20 +1,20 @@
 //! Retention and quotas, in commands and in rows.
 
-use super::{all, bytes, device, each, need, user};
 use crate::chat::ids::ConversationId;
 use crate::chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, DeviceSpace, HistoryAdjustment, HistorySpace,
     LastRemoved, Retention, SpaceCommand, UserSpace,
 };
+use crate::wire::convert::{all, bytes, device, each, need, user};
 use crate::wire::pb::change_space::Change;
 use crate::wire::{WireError, pb};
 
 /// Leaves out a part that is all zero, so that rows of earlier formats keep their bytes.
-pub(super) fn unless_default<T: Default + PartialEq, M: From<T>>(part: T) -> Option<M> {
+pub(in crate::wire) fn unless_default<T: Default + PartialEq, M: From<T>>(part: T) -> Option<M> {
     (part != T::default()).then(|| part.into())
 }
 
-pub(super) fn or_default<M, T: Default + From<M>>(part: Option<M>) -> T {
+pub(in crate::wire) fn or_default<M, T: Default + From<M>>(part: Option<M>) -> T {
     part.map(T::from).unwrap_or_default()
 }
 

@@ -1,0 +1,87 @@
+//! Pages of another server's history, for a snapshot or a backup.
+
+use crate::chat::ids::ConversationId;
+use crate::chat::shards::Slots;
+use crate::wire::record::Row;
+use crate::wire::{WireError, convert, pb};
+use bytes::Bytes;
+
+/// Log index and conversation: the order in which history is exported.
+pub(crate) type ExportPlace = (u64, ConversationId);
+
+/// Begins or renews a lease, during which the server removes no messages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ExportRequest {
+    pub lease: u64,
+    /// Ends the lease instead.
+    pub release: bool,
+    pub range: Option<ExportRange>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ExportRange {
+    pub slots: Slots,
+    pub after: Option<ExportPlace>,
+    /// The last log index.
+    pub upto: u64,
+    /// Number of messages that retention has cut off at that index.
+    pub removed: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ExportPage {
+    pub applied: u64,
+    /// The requested slots of which the page has every row.
+    pub slots: Slots,
+    pub rows: Vec<Row>,
+    /// How far the history was read; `None`: to its end.
+    pub last: Option<ExportPlace>,
+}
+
+impl From<ExportPlace> for pb::ExportPlace {
+    fn from((index, conversation): ExportPlace) -> Self {
+        Self { index, conversation: conversation.0 }
+    }
+}
+
+impl From<pb::ExportPlace> for ExportPlace {
+    fn from(place: pb::ExportPlace) -> Self {
+        (place.index, ConversationId(place.conversation))
+    }
+}
+
+impl ExportRequest {
+    pub(crate) fn encode(self) -> Bytes {
+        let range = self.range.map(|ExportRange { slots, after, upto, removed }| {
+            let (slots, after) = (convert::bytes_or_empty(&slots.0), after.map(Into::into));
+            pb::ExportRange { slots, after, upto, removed }
+        });
+        convert::write(&pb::ExportRequest { lease: self.lease, release: self.release, range })
+    }
+
+    pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let pb::ExportRequest { lease, release, range } = convert::read(bytes)?;
+        let range = range.map(|pb::ExportRange { slots, after, upto, removed }| {
+            let after = after.map(Into::into);
+            convert::slots(&slots).map(|slots| ExportRange { slots, after, upto, removed })
+        });
+        Ok(Self { lease, release, range: range.transpose()? })
+    }
+}
+
+impl ExportPage {
+    pub(crate) fn encode(self) -> Bytes {
+        convert::write(&pb::ExportPage {
+            applied: self.applied,
+            slots: convert::bytes_or_empty(&self.slots.0),
+            rows: self.rows.into_iter().map(Into::into).collect(),
+            last: self.last.map(Into::into),
+        })
+    }
+
+    pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let pb::ExportPage { applied, slots, rows, last } = convert::read(bytes)?;
+        let (slots, rows) = (convert::slots(&slots)?, convert::all(rows)?);
+        Ok(Self { applied, slots, rows, last: last.map(Into::into) })
+    }
+}
