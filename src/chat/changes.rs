@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug, Default)]
 pub struct Changes {
     pub(super) meta: bool,
+    pub(super) shards: bool,
     pub(super) users: BTreeSet<UserId>,
     pub(super) devices: BTreeSet<DeviceId>,
     pub(super) conversations: BTreeSet<ConversationId>,
@@ -60,6 +61,7 @@ impl Changes {
         let members = self.room_members.iter();
         let members = members.filter_map(|(room, user)| state.room(*room)?.member(*user));
         writes.extend(members.cloned().map(Write::RoomMember));
+        writes.extend(self.shards.then(|| Write::Shards(state.shards.clone())));
         writes.extend(self.index.into_iter().map(Write::SentIndex));
         for (link, (before, items)) in self.exports {
             let first = before.position + 1;

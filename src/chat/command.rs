@@ -6,6 +6,7 @@ use super::ids::{
 };
 use super::link::{ChainHash, Export, Stop};
 use super::message::Body;
+use super::shards::ShardCommand;
 use super::space::SpaceCommand;
 use super::write::{Invitation, Notify, Registration, RoomRole};
 use bytes::Bytes;
@@ -81,6 +82,7 @@ pub enum Command {
     ChangeRoom(ChangeRoom),
     /// Retention and quotas.
     Space(SpaceCommand),
+    Shards(ShardCommand),
     Account(AccountCommand),
     /// Written by an administrator's recovery after a permanent loss of the majority: the cluster
     /// continues with the data of one server. No effect unless the generation is later than the

@@ -15,6 +15,7 @@ pub(crate) mod password;
 pub mod refusal;
 pub(crate) mod rooms;
 pub mod search;
+pub mod shards;
 pub mod space;
 pub mod state;
 pub mod text;

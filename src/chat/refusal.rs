@@ -93,10 +93,14 @@ pub enum Refusal {
     TooManyTokens,
     /// The sender's messages would take more space than their quota.
     OverQuota,
+    /// No server that holds this part of the history answers.
+    HistoryUnavailable,
+    /// The outcome of a repeated send: it was committed, but all its copies are lost.
+    MessageLost,
 }
 
 impl Refusal {
-    const ALL: [(Self, u32, &'static str); 46] = [
+    const ALL: [(Self, u32, &'static str); 48] = [
         (Self::NameTaken, 1, "this name is taken"),
         (Self::NameInvalid, 2, "names are a–z, then a–z, 0–9, '.', '_' or '-', at most 32"),
         (Self::NoSuchUser, 3, "there is no such user"),
@@ -159,6 +163,12 @@ impl Refusal {
         (Self::LabelInvalid, 44, "a label is one line of at most 64 bytes"),
         (Self::TooManyTokens, 45, "a user has at most 256 tokens: revoke one first"),
         (Self::OverQuota, 46, "your quota is used up: delete messages, or ask an administrator"),
+        (
+            Self::HistoryUnavailable,
+            47,
+            "some messages are missing, because the servers that hold them are down: try again later",
+        ),
+        (Self::MessageLost, 48, "the servers that held this message have lost it: send it again"),
     ];
 
     /// Whether only clients that know rooms understand the code.
@@ -192,7 +202,7 @@ mod tests {
     use super::Refusal;
 
     #[test]
-    fn every_code_is_its_own_and_comes_back() {
+    fn codes_are_unique_and_round_trip() {
         for (refusal, code, _) in Refusal::ALL {
             assert_eq!(refusal.code(), code);
             assert_eq!(Refusal::from_code(code), Some(refusal));

@@ -37,6 +37,11 @@ impl Drop for Seed {
     }
 }
 
+/// The number of seeds for a slow simulation: `count` with `RUSTCHAT_TEST_LONG`, else a third.
+pub(crate) fn up_to(count: u64) -> u64 {
+    if std::env::var_os("RUSTCHAT_TEST_LONG").is_some() { count } else { count / 3 }
+}
+
 /// Runs a test with `count` seeds, or only with the one in `RUSTCHAT_SEED`.
 pub(crate) fn seeds(count: u64, mut test: impl FnMut(&mut StdRng)) {
     let only = std::env::var("RUSTCHAT_SEED").ok().and_then(|s| s.parse::<u64>().ok());

@@ -38,6 +38,7 @@ pub struct Pattern {
 
 #[derive(Clone, Debug)]
 struct Word {
+    given: String,
     folded: String,
     finder: Finder<'static>,
 }
@@ -51,7 +52,7 @@ impl Pattern {
             let mut folded = String::new();
             fold(word, &mut folded);
             let finder = Finder::new(folded.as_bytes()).into_owned();
-            (!folded.is_empty()).then_some(Word { folded, finder })
+            (!folded.is_empty()).then_some(Word { given: word.clone(), folded, finder })
         };
         let mut words = words.iter().map(word).collect::<Option<Vec<_>>>()?;
         words.sort_by_key(|word| std::cmp::Reverse(word.folded.len()));
@@ -62,6 +63,11 @@ impl Pattern {
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.words.is_empty()
+    }
+
+    /// The words as they were given.
+    pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().map(|word| word.given.as_str())
     }
 
     /// The longest word, folded.
@@ -233,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn the_place_is_that_in_the_original_text() {
+    fn match_offsets_refer_to_the_original_text() {
         let place =
             |words: &[&str], text: &str| pattern(words).find(text).map(|at| text[at].to_owned());
         assert_eq!(place(&["resume"], "x Ré\u{301}sumé y").as_deref(), Some("Ré\u{301}sumé"));

@@ -102,7 +102,7 @@ pub struct Adjustment {
     pub version: u64,
     pub histories: Vec<HistoryAdjustment>,
     pub devices: Vec<DeviceAdjustment>,
-    /// Completes a count of all messages, which covered so many [`ClusterSpace::deletions`].
+    /// Completes a count of all messages, which covered this many [`ClusterSpace::deletions`].
     pub recounted: Option<u64>,
 }
 

@@ -8,12 +8,13 @@ use super::ids::{ClusterId, ConversationId, DeviceId, Group, UserId};
 use super::link::{Link, LinkNumber};
 use super::name::{RoomName, UserName};
 use super::rooms::{ListedRoom, RoomState};
+use super::shards::ShardMap;
 use super::write::{self, Conversation, Mark, Meta, Room, Sent, User, Write};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 /// Highest format of the replicated state that this build can apply.
-pub const FORMAT: u32 = 4;
+pub const FORMAT: u32 = 5;
 /// Format of a new cluster. It stays 1, so that a log always gives the same state; the leader then
 /// raises the format.
 const FIRST_FORMAT: u32 = 1;
@@ -23,6 +24,8 @@ pub const ROOMS_FORMAT: u32 = 2;
 pub const EDITS_FORMAT: u32 = 3;
 /// The format from which on there are user administration, bots, tokens, hooks and retention.
 pub const ADMIN_FORMAT: u32 = 4;
+/// The format from which on servers may hold only a part of the history.
+pub const SHARDS_FORMAT: u32 = 5;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +64,7 @@ impl Listed<'_> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
     pub(super) meta: Meta,
+    pub(super) shards: ShardMap,
     pub(super) users: BTreeMap<UserId, User>,
     pub(super) names: BTreeMap<UserName, UserId>,
     pub(super) devices: BTreeMap<DeviceId, Device>,
@@ -105,6 +109,7 @@ impl State {
                 Command::Invite(invitation) => self.invite(at_ms, *invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),
                 Command::Space(command) => self.change_space(&mut changes, command),
+                Command::Shards(command) => self.change_shards(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
                 Command::SetFormat(format) => self.set_format(at_ms, *format),
                 Command::ChangeRoom(order) => self.change_room(&mut changes, order),
@@ -157,6 +162,7 @@ impl State {
             }
             Write::Room(row) => self.add_room(row),
             Write::RoomMember(row) => self.index_member(row),
+            Write::Shards(row) => self.shards = row,
             Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => {}
         }
     }
@@ -183,6 +189,7 @@ impl State {
             .chain(self.links.values().cloned().map(Write::Link))
             .chain(self.rooms.values().map(|room| Write::Room(room.row.clone())))
             .chain(room_members.map(Write::RoomMember))
+            .chain((self.shards.version > 0).then(|| Write::Shards(self.shards.clone())))
     }
 
     #[must_use]

@@ -6,6 +6,7 @@ use super::link::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use super::message::Run;
 use super::name::{RoomName, UserName};
 use super::refusal::Refusal;
+use super::shards::ShardMap;
 use super::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
 use bytes::Bytes;
 
@@ -22,6 +23,7 @@ pub enum Write {
     Link(Link),
     Room(Room),
     RoomMember(RoomMember),
+    Shards(ShardMap),
     /// The messages of one entry in one conversation.
     History {
         conversation: ConversationId,

@@ -140,7 +140,7 @@ fn row(command: &Command) -> Row {
         Command::SetFormat(_) => Row::SetFormat,
         Command::ChangeRoom(_) => Row::ChangeRoom,
         Command::Account(_) => Row::Account,
-        Command::Space(_) => Row::Space,
+        Command::Space(_) | Command::Shards(_) => Row::Space,
         Command::Recover { .. } => Row::Recover,
         Command::ObserveCluster(_) => Row::Hear,
         // All about an unknown cluster.
@@ -381,7 +381,7 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
 
 /// A refusal changes only the sender's own device, which remembers it for a resend.
 #[test]
-fn what_is_refused_changes_nothing_of_anybody_else() {
+fn refused_commands_do_not_affect_other_users() {
     let before = state();
     let carol = actors()[3];
     for row in [Row::RemoveDevice, Row::Send, Row::Marks, Row::ChangeRoom] {

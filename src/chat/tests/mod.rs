@@ -37,6 +37,7 @@ fn key(write: &Write) -> Option<(u8, String)> {
         Write::Link(l) => (6, format!("{}", l.number)),
         Write::Room(r) => (7, format!("{}", r.id)),
         Write::RoomMember(m) => (8, format!("{} {}", m.room, m.user)),
+        Write::Shards(_) => (9, String::new()),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     })
 }
@@ -60,7 +61,7 @@ fn two_replicas_with_the_same_log_agree() {
 }
 
 #[test]
-fn what_was_written_is_the_whole_state_at_any_entry() {
+fn written_rows_equal_the_state_at_every_entry() {
     seeds(60, |rng| {
         let mut state = State::default();
         let mut store = BTreeMap::new();

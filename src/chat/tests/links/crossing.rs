@@ -5,7 +5,7 @@ use super::{Cluster, device_of};
 use crate::chat::command::Command;
 use crate::chat::ids::{DeviceId, MessageId, UserId};
 use crate::chat::message::Body;
-use crate::chat::scripts::seeds;
+use crate::chat::scripts::{seeds, up_to};
 use crate::limits;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -184,7 +184,7 @@ fn same_marks(readers: &Cluster, writers: &Cluster, reader: UserId, writer: User
 
 #[test]
 fn two_clusters_come_to_the_same_conversations() {
-    seeds(1500, |rng| {
+    seeds(up_to(1500), |rng| {
         let mut world = World::new(2);
         (0..rng.random_range(20..90)).for_each(|_| world.step(rng));
         world.settle();
@@ -194,7 +194,7 @@ fn two_clusters_come_to_the_same_conversations() {
 
 #[test]
 fn three_clusters_come_to_the_same_conversations() {
-    seeds(600, |rng| {
+    seeds(up_to(600), |rng| {
         let mut world = World::new(3);
         (0..rng.random_range(20..120)).for_each(|_| world.step(rng));
         world.settle();

@@ -16,7 +16,7 @@ use crate::chat::link::{KNOWS_EDITS, KNOWS_ROOMS};
 use crate::chat::message::{Body, KIND_NOTE};
 use crate::chat::refusal::Refusal;
 use crate::chat::rooms::RoomState;
-use crate::chat::scripts::seeds;
+use crate::chat::scripts::{seeds, up_to};
 use crate::chat::state::FORMAT;
 use crate::chat::write::RoomRole::{self, Banned, Invited, Member};
 use rand::Rng;
@@ -226,7 +226,7 @@ fn check(world: &World) {
 
 #[test]
 fn all_clusters_come_to_the_same_room() {
-    seeds(1000, |rng| {
+    seeds(up_to(1000), |rng| {
         let mut world = sharing(rng.random_range(2..4));
         (0..rng.random_range(20..120)).for_each(|_| step(&mut world, rng));
         world.settle();
