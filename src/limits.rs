@@ -134,8 +134,6 @@ pub const COPY_BUFFER: usize = 16 * 1024;
 pub const CERTIFICATE_TIME: Duration = Duration::from_secs(30 * 86_400);
 /// A device requests a new certificate when its own is valid for less than this.
 pub const CERTIFICATE_RENEW: Duration = Duration::from_secs(23 * 86_400);
-/// Largest frame between two clusters, in bytes: a page, which may be larger because of one export.
-pub const FRAME_LINK: usize = 1024 * 1024;
 /// Commands that may wait at the leader for a log entry.
 pub const PROPOSALS: usize = 4096;
 /// Bytes of the waiting commands.
@@ -228,8 +226,6 @@ pub const CLIENT_WRITE_TIMEOUT: Duration = Duration::from_secs(120);
 /// then.
 pub const CLIENT_SLOW: Duration = Duration::from_secs(600);
 
-/// Interval of Raft's heartbeats.
-pub const HEARTBEAT: Duration = Duration::from_millis(500);
 /// A connection between servers that is silent for this long is dead.
 pub const PEER_SILENCE: Duration = Duration::from_millis(1200);
 /// Payload of one frame between servers, in bytes: the most that a heartbeat may have to wait for.
@@ -474,3 +470,14 @@ pub const METRICS_UPKEEP: Duration = Duration::from_secs(5);
 
 /// Default of `audit_days`: long enough for a post-mortem that begins late.
 pub const AUDIT_DAYS: u32 = 30;
+
+/// Default number of servers that hold each part of the history: two disks may be lost.
+pub const COPIES: u32 = 3;
+/// Largest `capacity`. Finer ratios would not change how the 256 slots are shared.
+pub const MAX_CAPACITY: u32 = 1000;
+/// Default time for which a server is down before others take over its history: longer than a
+/// reboot.
+pub const REPAIR_AFTER: Duration = Duration::from_secs(600);
+/// Default bytes a second at which a server copies history: a small part of a disk or a gigabit
+/// network.
+pub const MOVE_RATE: u64 = 8 << 20;

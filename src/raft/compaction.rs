@@ -1,6 +1,7 @@
 //! Decides when a snapshot is built, and how much of the log is purged after it.
 
 use super::context::{NodeContext, Raft};
+use super::node::Node;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use std::sync::Arc;
@@ -13,12 +14,20 @@ const BUILD_TIME: Duration = Duration::from_secs(120);
 /// Least time between snapshots that are built only to purge removed messages.
 const DISCARD_PAUSE: Duration = Duration::from_secs(60);
 
+impl Node {
+    /// Purges no entry after this index, until it is changed.
+    pub(crate) fn keep_log_after(&self, index: Option<u64>) {
+        self.inner.ctx.log_size.keep_after(index);
+    }
+}
+
 /// Builds snapshots and purges the log for as long as the node runs.
 pub(super) async fn run(ctx: Arc<NodeContext>) {
-    let mut discard_at = Instant::now();
+    let (mut discard_at, mut purge) = (Instant::now(), Purge::default());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Some(raft) = ctx.raft() else { continue };
+        purge.advance(&ctx, raft).await;
         let purged = raft.metrics().borrow_watched().purged.map_or(0, |id| id.index);
         if ctx.log_size.unwanted() > purged && Instant::now() >= discard_at {
             discard_at = Instant::now() + DISCARD_PAUSE;
@@ -32,11 +41,25 @@ pub(super) async fn run(ctx: Arc<NodeContext>) {
             return;
         }
         if built(raft, applied.index).await {
-            let Some(upto) = purge_upto(&ctx, raft) else { continue };
+            purge.wanted = purge.wanted.max(purge_upto(&ctx, raft).unwrap_or(0));
+            purge.advance(&ctx, raft).await;
+        }
+    }
+}
+
+/// A purge, which may have to wait for [`Node::keep_log_after`].
+#[derive(Default)]
+struct Purge {
+    wanted: u64,
+    done: u64,
+}
+
+impl Purge {
+    async fn advance(&mut self, ctx: &NodeContext, raft: &Raft) {
+        let upto = self.wanted.min(ctx.log_size.purge_limit());
+        if upto > self.done && raft.trigger().purge_log(upto).await.is_ok() {
             tracing::debug!(upto, "the log is purged");
-            if raft.trigger().purge_log(upto).await.is_err() {
-                return;
-            }
+            self.done = upto;
         }
     }
 }

@@ -24,6 +24,8 @@ struct LogSizeInner {
     snapshot: u64,
     /// The entries up to this index shall be purged, however short the log is.
     unwanted: u64,
+    /// The entries after this index must not be purged.
+    kept_after: Option<u64>,
     /// (index, `total` after it), oldest first: up to `SAMPLES` per threshold of bytes.
     places: VecDeque<(u64, u64)>,
 }
@@ -37,7 +39,7 @@ impl LogSize {
         let share = |of: u64, step: u64| of / SAMPLES * step + of % SAMPLES * step / SAMPLES;
         let places = (1..=SAMPLES).map(|step| (first + share(entries, step), share(held, step)));
         let places = if entries == 0 { VecDeque::new() } else { places.collect() };
-        let inner = LogSizeInner { total: held, snapshot: 0, unwanted: 0, places };
+        let inner = LogSizeInner { total: held, places, ..LogSizeInner::default() };
         Self { threshold: threshold.max(1), inner: Mutex::new(inner) }
     }
 
@@ -91,6 +93,15 @@ impl LogSize {
         self.lock().unwanted
     }
 
+    pub(super) fn keep_after(&self, index: Option<u64>) {
+        self.lock().kept_after = index;
+    }
+
+    /// The last index that may be purged.
+    pub(super) fn purge_limit(&self) -> u64 {
+        self.lock().kept_after.unwrap_or(u64::MAX)
+    }
+
     /// Restarts the count, because a snapshot was begun.
     pub(super) fn snapshot_begun(&self) {
         let mut inner = self.lock();
@@ -136,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_remembered_is_bounded_and_follows_a_truncation() {
+    fn tracking_is_bounded_and_follows_a_truncation() {
         let log_size = LogSize::new(640, 0, LogBounds::default());
         for index in 1..=10_000 {
             log_size.appended(index, 10);
@@ -147,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_there_before_the_start_can_be_purged_too() {
+    fn entries_from_before_the_start_can_be_purged() {
         let at = |index| Some(LogId { term: 1, index });
         let bounds = LogBounds { purged: at(100), last: at(740) };
         let log_size = LogSize::new(1000, 1000, bounds);

@@ -5,6 +5,7 @@
 pub(crate) mod node;
 pub(crate) mod peers;
 pub(crate) mod recovery;
+pub(crate) mod snapshot_source;
 pub(crate) mod types;
 
 mod addresses;
@@ -33,6 +34,7 @@ mod orders;
 mod pipeline;
 mod presence;
 mod quorum_read;
+mod requests;
 mod snapshot_transfer;
 mod state_machine;
 mod status;
@@ -52,6 +54,8 @@ use crate::wire::statement::{MemberView, PeerView};
 use async_trait::async_trait;
 pub use bootstrap::Founders;
 use bytes::Bytes;
+pub(crate) use context::node_id_of;
+pub(crate) use requests::{PeerRequest, Topic};
 use std::collections::BTreeMap;
 pub use timing::TimingSummary;
 

@@ -3,6 +3,7 @@
 use super::audit::Audit;
 use super::disk_full;
 use super::gateway::{GatewayAddress, Gateways};
+use super::history::History;
 use super::hub::Hub;
 use super::last_backup::LastBackup;
 use super::liveness::Liveness;
@@ -12,6 +13,7 @@ use super::placement::Placement;
 use super::read_markers::ReadMarkers;
 use super::search::Searches;
 use super::session::SessionContext;
+use super::shards::Shards;
 use crate::client::security::Security;
 use crate::federation::LinkStatuses;
 use crate::federation::guest_slots::GuestSlots;
@@ -35,6 +37,8 @@ pub(crate) struct ServerContext {
     pub current: Mutex<Arc<SessionContext>>,
     pub node: Node,
     pub store: Arc<dyn Store>,
+    pub history: History,
+    pub shards: Shards,
     pub hub: Hub,
     pub audit: Audit,
     pub liveness: watch::Receiver<Liveness>,

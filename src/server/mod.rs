@@ -5,6 +5,7 @@
 //! listener → session::task ⇄ session (sans-IO) → Node::submit
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
+//! shards: which part of the history lies here; history: reads all of it
 //! admin: probes, metrics and admin commands over HTTP
 //! ```
 
@@ -22,6 +23,8 @@ mod certificate_renewal;
 mod context;
 mod disk_full;
 mod gateway;
+mod gather;
+mod history;
 mod hub;
 mod integrity;
 mod last_backup;
@@ -37,6 +40,8 @@ mod readiness;
 mod replica;
 mod run;
 mod search;
+mod shard_status;
+mod shards;
 mod space;
 mod status;
 mod unavailable;
@@ -45,7 +50,7 @@ mod watchers;
 #[cfg(test)]
 mod tests;
 
-pub use config::{ServeError, ServerConfig, StoreSpec};
+pub use config::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 pub use hub::Hub;
 pub use liveness::Liveness;
 pub use replica::{Replica, StateReader};

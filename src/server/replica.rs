@@ -1,17 +1,22 @@
 //! The chat as Raft's state machine: decodes committed entries, applies them, commits the result to
 //! the store and then informs the hub. The only writer of the state.
 
+mod poison;
+pub(super) mod quarantine;
+
+use super::history::RecentSends;
 use super::hub::{Audience, Hub, Posted, SessionEvent};
 use super::integrity::{Integrity, digest};
 use crate::chat::changes::Applied;
 use crate::chat::command::Command;
 use crate::chat::event::Event;
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use crate::chat::shards::Slots;
 use crate::chat::state::{FORMAT, State};
 use crate::chat::write::Write;
 use crate::raft::{Committed, Machine};
 use crate::store::record::{Checkpoint, Row, Table};
-use crate::store::{Store, StoreError};
+use crate::store::{Store, StoreError, shards};
 use crate::tls::NodeKeys;
 use crate::wire::{client, log, stored};
 use async_trait::async_trait;
@@ -19,7 +24,7 @@ use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Instant;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 /// The state and the last entry it includes.
 #[derive(Clone, Debug, Default)]
@@ -36,6 +41,7 @@ pub struct StateReader {
     /// Counts changes that concern other clusters.
     linked: Arc<watch::Sender<u64>>,
     integrity: Arc<Integrity>,
+    recent_sends: Arc<RecentSends>,
 }
 
 impl StateReader {
@@ -69,6 +75,10 @@ impl StateReader {
         &self.integrity
     }
 
+    pub(super) fn recent_sends(&self) -> &RecentSends {
+        &self.recent_sends
+    }
+
     pub(super) fn write<R>(&self, change: impl FnOnce(&mut AppliedState) -> R) -> R {
         change(&mut self.inner.write().unwrap_or_else(PoisonError::into_inner))
     }
@@ -88,6 +98,7 @@ pub struct Replica {
     first_items: Vec<Bytes>,
     /// Apply times of batches of entries.
     times: metrics::Histogram,
+    cases: Option<mpsc::Sender<quarantine::Case>>,
 }
 
 impl Replica {
@@ -113,6 +124,7 @@ impl Replica {
             founding: ClusterId(rand::random()),
             first_items: Vec::new(),
             times,
+            cases: None,
         };
         replica.reload().await?;
         Ok((replica, reader))
@@ -141,7 +153,8 @@ impl Replica {
         let index = entry.id.index;
         let commands = decode(index, &entry.items, &self.reader.integrity)?;
         let (mut notes, mut linked) = (Vec::new(), false);
-        let applied = self.reader.write(|r| {
+        let raft_id = self.store.identity().raft_id;
+        let (mut writes, kept) = self.reader.write(|r| {
             r.applied = index;
             // Raft's own entries change nothing, not even the time.
             let applied = if commands.is_empty() {
@@ -151,9 +164,10 @@ impl Replica {
             };
             linked = applied.events.iter().any(|event| matches!(event, Event::Linked { .. }));
             audiences(&r.state, applied.events, &mut notes);
-            applied.writes
+            (applied.writes, r.state.shards().kept_by(raft_id))
         });
-        let rows: Vec<Row> = applied.iter().flat_map(|write| stored::rows(index, write)).collect();
+        let mut rows: Vec<Row> =
+            writes.iter().flat_map(|write| stored::rows(index, write)).collect();
         let pushes = rows.iter().filter(|row| row.table == Table::History);
         let pushes = pushes.filter_map(|row| {
             let (conversation, _) = stored::parse_history_key(&row.key).ok()?;
@@ -166,7 +180,12 @@ impl Replica {
             self.checkpoint.membership = membership.clone();
             self.checkpoint.membership_id = Some(entry.id);
         }
-        Ok(AppliedEntry { index, writes: applied, rows, notes, linked })
+        if kept != Slots::ALL {
+            self.reader.recent_sends.note(&writes);
+        }
+        // After the hash, which is the same on all servers.
+        shards::keep(kept, &mut writes, &mut rows);
+        Ok(AppliedEntry { index, writes, rows, notes, linked })
     }
 }
 
@@ -193,7 +212,13 @@ impl Machine for Replica {
         let begin = Instant::now();
         let integrity = Arc::clone(&self.reader.integrity);
         for entry in &entries {
-            let step = integrity.guard(entry.id.index, || self.step(entry))?;
+            let step = match integrity.guard(entry.id.index, || self.step(entry)) {
+                Ok(step) => step,
+                Err(error) => {
+                    let rest = Box::pin(self.without_poison(entry, error)).await?;
+                    integrity.guard(entry.id.index, || self.step(&rest))?
+                }
+            };
             self.store.commit(self.checkpoint.clone(), step.writes, step.rows).await?;
             self.hub.publish(step.index, step.notes);
             if digest::is_marked(&entry.items) {
@@ -271,7 +296,7 @@ fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Comm
         log::decode_command(item.clone()).map_err(|error| {
             integrity.poisoned(format!(
                 "entry {index} of the log holds {error}: it was written by a newer program, or \
-                 is damaged; it is not skipped, since the servers' states would differ"
+                 is damaged"
             ))
         })
     };

@@ -8,6 +8,7 @@ use super::context::{ServerContext, cluster_state};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links;
 use super::gateway::Gateways;
+use super::history::{self, History};
 use super::hub::Hub;
 use super::integrity;
 use super::listener::{self, ClientListener};
@@ -17,6 +18,7 @@ use super::open_store::{OpenedStore, open, open_replacement};
 use super::presence::{self, Presence};
 use super::replica::{self, Replica, StateReader};
 use super::session::SessionContext;
+use super::shards::{self, Shards};
 use super::unavailable::Responder;
 use super::{admin, certificate_renewal, status, watchers};
 use crate::chat::state::FORMAT;
@@ -279,7 +281,8 @@ impl Supervisor {
     /// Serves until the node stops or the server is stopped.
     async fn serve(&mut self, store: Arc<dyn Store>) -> Result<(), ServeError> {
         let hub = Hub::default();
-        let (replica, state) = self.load(&store, &hub).await?;
+        let (mut replica, state) = self.load(&store, &hub).await?;
+        let poison_entries = replica.poison_entries();
         let (passwords, thread) = HashQueue::start().map_err(|error| {
             ServeError::Failed(format!("cannot start the password thread: {error}"))
         })?;
@@ -288,6 +291,8 @@ impl Supervisor {
         let own = CancellationToken::new();
         let node = Node::start(config, Arc::clone(&store), Box::new(replica), own)
             .map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
+        // Until it is known how far the holders of the history are.
+        node.keep_log_after(Some(0));
         let (cluster_now, cluster) = watch::channel(cluster_state(&node.status().borrow()));
         let (drained, draining) = watch::channel(false);
         let setup = Arc::new(SessionContext {
@@ -299,6 +304,8 @@ impl Supervisor {
             presence: Presence::default(),
         });
         let ctx = Arc::new(ServerContext {
+            history: History::new(Arc::clone(&store), setup.state.clone(), node.clone()),
+            shards: Shards::new(self.config.shards.clone(), setup.state.clone()),
             current: Mutex::new(Arc::clone(&setup)),
             setup,
             node: node.clone(),
@@ -328,6 +335,7 @@ impl Supervisor {
             stop: self.stop.child_token(),
         });
         let tasks = TaskTracker::new();
+        tasks.spawn(replica::quarantine::run(Arc::clone(&ctx), poison_entries));
         self.start_accepting(&ctx, &tasks, cluster_now, drained).await;
         self.until_stopped(ctx, tasks, thread).await
     }
@@ -413,6 +421,9 @@ impl Supervisor {
         tasks.spawn(links::pull_all(Arc::clone(ctx), tasks.clone()));
         tasks.spawn(watchers::marks(Arc::clone(ctx)));
         tasks.spawn(super::space::run(Arc::clone(ctx)));
+        tasks.spawn(shards::run(Arc::clone(ctx)));
+        tasks.spawn(history::serve(Arc::clone(ctx)));
+        tasks.spawn(super::gather::run(Arc::clone(ctx)));
         tasks.spawn(presence::run(Arc::clone(ctx)));
         tasks.spawn(liveness::follow(Arc::clone(ctx), self.liveness.clone()));
         tasks.spawn(watchers::cluster(Arc::clone(ctx), cluster_now));

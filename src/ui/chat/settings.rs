@@ -78,7 +78,7 @@ impl Clock {
         let examples = [example(1_778_050_800), example(1_790_809_199)];
         let widths = examples.into_iter().map(|text| text.map(|text| cells::width(&text)));
         match widths.collect::<Result<Vec<_>, _>>() {
-            Err(why) => Err(format!("{text:?} is no format of a time: {why}; {advice}")),
+            Err(why) => Err(format!("{text:?} is not a time format: {why}; {advice}")),
             Ok(widths) => match widths.into_iter().max().unwrap_or(0) {
                 0 => Err(format!("{text:?} shows nothing; {advice}")),
                 width if width > WIDEST => {
@@ -132,8 +132,8 @@ mod tests {
         for (format, why) in [
             ("", "shows nothing"),
             ("%A, %d %B %Y %H:%M", "too wide"),
-            ("%", "no format of a time"),
-            ("%!", "no format of a time"),
+            ("%", "not a time format"),
+            ("%!", "not a time format"),
         ] {
             let told = Clock::new(format).unwrap_err();
             assert!(told.contains(why) && told.contains("\"24h\""), "{format}: {told}");

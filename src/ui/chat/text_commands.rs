@@ -9,7 +9,7 @@ fn number(rest: &str) -> Result<usize, String> {
     match rest.parse() {
         _ if rest.is_empty() => Ok(1),
         Ok(number @ 1..) => Ok(number),
-        _ => Err(format!("{rest:?} is no number: 1 is the last, 2 the one before it")),
+        _ => Err(format!("{rest:?} is not a number: 1 is the last, 2 the one before it")),
     }
 }
 
