@@ -85,6 +85,7 @@ mod search;
 mod send;
 mod service;
 mod settings;
+mod shards;
 mod single;
 mod slow_disk;
 mod stand_in;

@@ -31,7 +31,7 @@ pub(crate) fn releases() -> Vec<PathBuf> {
 }
 
 /// Restarts a server with another build, and waits until all servers are ready.
-fn replace(cluster: &mut Cluster, node_id: u32, binary: &Path) {
+pub(crate) fn replace(cluster: &mut Cluster, node_id: u32, binary: &Path) {
     cluster.signal(node_id, "TERM");
     assert!(cluster.node(node_id).ended(SOON).success(), "server {node_id} ends in order");
     cluster.node(node_id).runs_on(binary);
@@ -43,7 +43,7 @@ fn all_take_part(cluster: &Cluster) {
     wait_until(SOON, "all servers take part again", || {
         let all = cluster.status();
         let serve = |node: &crate::harness::NodeStatus| node.json["ready"] == true;
-        (all.len() == 3 && all.iter().all(serve)).then_some(())
+        (all.len() == cluster.node_ids().len() && all.iter().all(serve)).then_some(())
     });
 }
 
@@ -183,7 +183,7 @@ fn stored_person(cluster: &Cluster, data: &Path, name: &str) -> Person {
 }
 
 #[test]
-fn data_keys_devices_and_backups_of_then_open_whole() {
+fn released_data_keys_devices_and_backups_still_open() {
     for data in releases().iter().map(|dir| dir.join("data")) {
         let mut cluster = Cluster::setup().named("west").of(3);
         copy(&data.join("keys"), &cluster.home().join("keys"));

@@ -8,7 +8,10 @@ use super::proxy::Proxies;
 use super::stores::Stores;
 use crate::support::place::Place;
 use crate::support::wait::wait_until;
+use rustchat::client::security::Security;
+use rustchat::client::status::status;
 use rustchat::tls;
+use rustchat::wire::message::Status;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -302,6 +305,11 @@ impl Cluster {
         self.nodes.keys().copied().collect()
     }
 
+    /// The node IDs of the servers that should be running.
+    pub fn running(&self) -> Vec<u32> {
+        self.nodes.values().filter(|node| node.is_started()).map(|node| node.seat).collect()
+    }
+
     pub fn paths(&self) -> &Proxies {
         self.proxies.as_ref().expect("made with Setup::proxied")
     }
@@ -379,6 +387,14 @@ impl Cluster {
             let err = String::from_utf8_lossy(&output.stderr);
             panic!("status printed no JSON ({why}, {}): {err}", output.status)
         })
+    }
+
+    /// One server's own status, if it answers. Starts no process.
+    pub fn status_of(&self, node_id: u32) -> Option<Status> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let security = Security { plain: self.plain, ..Security::default() };
+        let address = self.address(node_id).to_string();
+        runtime.block_on(status(&address, Duration::from_secs(5), security)).ok()
     }
 
     /// The status, if the cluster has no problem. The disk of the machine that runs the tests may

@@ -107,6 +107,16 @@ impl Node {
         self.child = Some(command.spawn().unwrap());
     }
 
+    /// Gives the server another option from the next start on.
+    pub fn option(&mut self, name: &str, value: &str) {
+        self.options.extend([name.to_owned(), value.to_owned()]);
+    }
+
+    /// Whether the server was started, and neither killed nor awaited since.
+    pub fn is_started(&self) -> bool {
+        self.child.is_some()
+    }
+
     /// The URL of the server's database, if it has one.
     pub fn store(&self) -> Option<&str> {
         let at = self.options.iter().position(|option| option == "--store")?;

@@ -38,6 +38,8 @@ pub struct Raw {
     pub signature: Bytes,
     /// The cluster's ID, and the challenge that the server wants signed.
     pub challenge: (ClusterId, Challenge),
+    /// The generation in the welcome.
+    pub generation: u64,
 }
 
 impl Raw {
@@ -45,12 +47,19 @@ impl Raw {
     /// does not know the leader yet.
     #[track_caller]
     pub fn connect(address: SocketAddr, device: DeviceId) -> Self {
+        Self::connect_with(address, device, 0)
+    }
+
+    /// The same as a client with these feature bits.
+    #[track_caller]
+    pub fn connect_with(address: SocketAddr, device: DeviceId, features: u64) -> Self {
         wait_until(ANSWER, &format!("{address} says welcome"), || {
             let mut raw = Self::try_open(address, device).ok()?;
-            raw.hello(true);
+            raw.hello_with(true, features);
             match raw.receive() {
                 ServerMsg::Welcome(welcome) => {
                     raw.challenge = (welcome.cluster, welcome.challenge);
+                    raw.generation = welcome.generation;
                     Some(raw)
                 }
                 ServerMsg::GoAway { .. } => None,
@@ -94,15 +103,20 @@ impl Raw {
             key: None,
             signature: Bytes::new(),
             challenge: Default::default(),
+            generation: 0,
         })
     }
 
     /// Sends the hello. `placed` is set as after a redirect.
     pub fn hello(&mut self, placed: bool) {
+        self.hello_with(placed, 0);
+    }
+
+    fn hello_with(&mut self, placed: bool, features: u64) {
         self.send(&ClientMsg::Hello(Hello {
             min: 1,
             max: 1,
-            features: 0,
+            features,
             purpose: Purpose::Chat,
             device: Some(self.device),
             placed,

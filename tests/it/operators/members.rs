@@ -6,7 +6,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(20);
 
 #[test]
-fn a_fourth_server_learns_then_votes_then_goes() {
+fn a_fourth_server_is_added_promoted_and_removed() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
     let alice = cluster.person("alice");

@@ -7,7 +7,7 @@ mod members;
 mod moves;
 pub mod probes;
 mod remote;
-mod rolling;
+pub mod rolling;
 mod verify;
 
 use crate::harness::Cluster;

@@ -94,7 +94,7 @@ fn a_server_with_a_new_address_is_found_and_the_others_are_told_for_good() {
 }
 
 #[test]
-fn a_name_that_nobody_can_look_up_is_added_only_where_somebody_insists() {
+fn an_unresolvable_host_is_added_only_when_forced() {
     let cluster = Cluster::start(3);
     cluster.healthy();
     let said = cluster.fails(5, &["member", "add", "4", "no.such.host.invalid"]);

@@ -13,7 +13,7 @@ const SOON: Duration = Duration::from_secs(30);
 const LONGEST: Duration = Duration::from_millis(1500);
 
 /// A user who sends the next message as soon as the last one is acknowledged.
-pub(super) struct Writer {
+pub(crate) struct Writer {
     child: Child,
     stop: Arc<AtomicBool>,
     acknowledged: Arc<AtomicUsize>,
@@ -21,7 +21,7 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    pub(super) fn start(person: &Person, to: &str) -> Self {
+    pub(crate) fn start(person: &Person, to: &str) -> Self {
         let mut command = person.chat(&["--send", to, "--json"]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();
@@ -50,7 +50,7 @@ impl Writer {
         Self { child, stop, acknowledged, thread }
     }
 
-    pub(super) fn more(&self, messages: usize) {
+    pub(crate) fn more(&self, messages: usize) {
         let want = self.acknowledged.load(Ordering::Relaxed) + messages;
         wait_until(SOON, "messages are acknowledged", || {
             (self.acknowledged.load(Ordering::Relaxed) >= want).then_some(())
@@ -58,7 +58,7 @@ impl Writer {
     }
 
     /// Stops the user. Returns the acknowledged messages and the longest wait.
-    pub(super) fn end(mut self) -> (Vec<String>, Duration) {
+    pub(crate) fn end(mut self) -> (Vec<String>, Duration) {
         self.stop.store(true, Ordering::Relaxed);
         let told = self.thread.join().unwrap();
         let status = wait_until(SOON, "the sender ends", || self.child.try_wait().unwrap());

@@ -1,0 +1,67 @@
+//! Compares the stores of stopped servers with the plan.
+
+use super::cluster::Stored;
+use super::{History, SOON, Sharded};
+use crate::harness::wait_until;
+use rustchat::chat::message::KIND_DELETION;
+use rustchat::chat::shards::{Slots, slot_of};
+use rustchat::limits;
+use serde_json::Value;
+
+/// Asserts that each store has every message of its slots, no deleted text, and no other texts.
+/// Leaves the servers stopped.
+#[track_caller]
+pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
+    assert_eq!(surplus(cluster, history), [], "servers with surplus texts");
+}
+
+/// The same, but returns the servers with other texts, and how many each has.
+#[track_caller]
+pub fn surplus(cluster: &mut Sharded, history: &History) -> Vec<(u32, usize)> {
+    let map = wait_until(SOON, "the released slots are dropped", || {
+        let map = cluster.settled();
+        let is_done =
+            map.up().all(|one| has_dropped(&cluster.log(one.node_id), map.version, one.held));
+        is_done.then_some(map)
+    });
+    cluster.same_state();
+    let surplus = cluster.stop_and_dump_all().into_iter().map(|(node_id, stored)| {
+        let held = map.server(node_id).unwrap().held;
+        assert_complete(node_id, &stored, held, history);
+        (node_id, count_surplus(&stored, held, history))
+    });
+    surplus.filter(|(_, count)| *count > 0).collect()
+}
+
+fn has_dropped(log: &str, plan: u64, kept: Slots) -> bool {
+    let lines = log.lines().filter(|line| line.contains("shards.dropped"));
+    let mut events = lines.flat_map(serde_json::from_str::<Value>);
+    kept == Slots::ALL || events.any(|event| event["plan"] == plan && event["kept"] == kept.len())
+}
+
+fn assert_complete(node_id: u32, stored: &Stored, held: Slots, history: &History) {
+    for (key, (_, body)) in &history.messages {
+        let expected = match body.kind {
+            KIND_DELETION => "deletes",
+            _ => std::str::from_utf8(&body.data).unwrap(),
+        };
+        match stored.get(key) {
+            Some(content) => assert!(content.contains(expected), "{key:?} on {node_id}: {content}"),
+            None => assert!(!held.contains(slot_of(key.0, key.1)), "{node_id} lacks {key:?}"),
+        }
+    }
+}
+
+/// Texts of other slots, and those that retention has removed from the history.
+fn count_surplus(stored: &Stored, held: Slots, history: &History) -> usize {
+    // A row that crosses the border of a range belongs to both slots.
+    let row = 2 * limits::ENTRY_MESSAGES as u64;
+    let texts = stored.iter().filter(|(_, content)| content.starts_with("text "));
+    let is_kept = |&(room, seq): &(_, u64)| {
+        let near = (seq.saturating_sub(row).max(1), seq + row);
+        let is_removed =
+            history.rooms.contains(&room) && !history.messages.contains_key(&(room, seq));
+        held.touches(room, near) && !is_removed
+    };
+    texts.filter(|(key, _)| !is_kept(key)).count()
+}

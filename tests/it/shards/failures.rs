@@ -1,0 +1,151 @@
+//! Acknowledged messages survive dead servers, lost disks and partitions, as long as one copy or
+//! the log has them.
+
+use super::cluster::Settings;
+use super::disks::assert_as_planned;
+use super::{History, SOON, Sharded};
+use crate::harness::{Cluster, Path, wait_until};
+use rustchat::chat::shards::{Slots, slot_of};
+
+const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
+
+/// Writes until a server has taken three more snapshots: what was written first is then no longer
+/// in its log, unless it holds the log back.
+fn outgrow_the_log(cluster: &Sharded, history: &mut History, node_id: u32) {
+    let status = || wait_until(SOON, "the server answers", || cluster.status_of(node_id));
+    for _ in 0..3 {
+        let applied = status().applied;
+        wait_until(SOON, "another snapshot", || {
+            history.write(cluster, node_id, 8);
+            (status().snapshot_index > applied).then_some(())
+        });
+    }
+}
+
+/// Lets these servers take over everything from one that they do not reach.
+fn repair(cluster: &mut Sharded, heirs: [u32; 2]) {
+    cluster.set_all(&[("repair_after", "1s")]);
+    wait_until(SOON, "the missing copies are made", || {
+        heirs.iter().all(|node_id| cluster.part(*node_id).held == Slots::ALL).then_some(())
+    });
+    cluster.set_all(&[("repair_after", "10m")]);
+}
+
+#[test]
+fn the_only_copy_survives_the_death_of_all_servers() {
+    let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0], 1, SHORT_LOG);
+    let mut history = History::fill(&cluster, 16, 1);
+    for node_id in [3, 1] {
+        outgrow_the_log(&cluster, &mut history, node_id);
+        history.delete_oldest(&cluster, node_id);
+        history.write(&cluster, node_id, 20);
+        cluster.kill_all();
+        cluster.start_all();
+        history.check_all(&cluster);
+    }
+    assert_as_planned(&mut cluster, &history);
+}
+
+#[test]
+fn two_of_three_copies_are_lost_and_made_again() {
+    let mut cluster = Sharded::start_with(Cluster::setup(), &[4, 4, 2, 1, 1], 3, SHORT_LOG);
+    let mut history = History::fill(&cluster, 24, 1);
+    outgrow_the_log(&cluster, &mut history, 1);
+    cluster.lose_disk(1);
+    cluster.lose_disk(2);
+    history.delete_oldest(&cluster, 5);
+    history.check_all(&cluster);
+    for node_id in [1, 2] {
+        cluster.node(node_id).start(&["--rejoin"]);
+    }
+    history.write(&cluster, 4, 2);
+    assert!(cluster.settled().incomplete.is_empty());
+    assert_eq!(cluster.copies(), (3, 3));
+    history.check_all(&cluster);
+    assert_as_planned(&mut cluster, &history);
+}
+
+/// What is written meanwhile is in one history and in the log of a server that keeps none.
+#[test]
+fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
+    let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0], 2, SHORT_LOG);
+    let mut history = History::fill(&cluster, 16, 2);
+    let held_for = |cluster: &Sharded| Some(cluster.status_of(3)?.shards?.log_held_for);
+    cluster.kill(1);
+    outgrow_the_log(&cluster, &mut history, 3);
+    wait_until(SOON, "the log is held", || held_for(&cluster).filter(|id| *id == Some(1)));
+    // A restarted server has not heard how far the holder is.
+    cluster.kill(3);
+    cluster.up(3);
+    outgrow_the_log(&cluster, &mut history, 3);
+    cluster.lose_disk(2);
+    cluster.up(1);
+    history.check_all(&cluster);
+    cluster.node(2).start(&["--rejoin"]);
+    assert!(cluster.settled().incomplete.is_empty());
+    wait_until(SOON, "the log is no longer held", || held_for(&cluster).filter(Option::is_none));
+    assert_as_planned(&mut cluster, &history);
+}
+
+#[test]
+fn a_leader_that_is_cut_off_is_replaced_and_gets_its_share_back() {
+    let mut cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 2, SHORT_LOG);
+    let mut history = History::fill(&cluster, 16, 3);
+    let alone = cluster.leader().seat;
+    let others = [alone % 3 + 1, (alone + 1) % 3 + 1];
+    cluster.paths().part(&[alone], 3, Path::Swallow);
+    cluster.leader_among(&others);
+    history.delete_oldest(&cluster, others[0]);
+    history.check(&cluster, others[1]);
+    repair(&mut cluster, others);
+    outgrow_the_log(&cluster, &mut history, others[0]);
+    cluster.paths().part(&[alone], 3, Path::Open);
+    history.check(&cluster, alone);
+    assert!(cluster.settled().incomplete.is_empty());
+    assert!(!cluster.part(alone).held.is_empty());
+    assert_eq!(cluster.copies(), (2, 2));
+    assert_as_planned(&mut cluster, &history);
+}
+
+#[test]
+fn after_a_repair_the_other_original_copy_can_be_lost_too() {
+    let mut cluster = Sharded::start(&[4, 4, 1, 0, 0], 2);
+    let mut history = History::fill(&cluster, 16, 3);
+    assert!(history.rooms.iter().any(|room| cluster.holders(*room, 1) == [1, 2]));
+    let before = cluster.part(3).wanted;
+    cluster.lose_disk(1);
+    history.write(&cluster, 4, 1);
+    wait_until(SOON, "the loss is noticed", || (cluster.map().missing_copies() > 0).then_some(()));
+    assert_eq!(cluster.part(3).wanted, before, "nothing moves before repair_after");
+    repair(&mut cluster, [2, 3]);
+    cluster.lose_disk(2);
+    history.write(&cluster, 5, 1);
+    history.check_all(&cluster);
+}
+
+#[test]
+fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
+    let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 1], 1, SHORT_LOG);
+    let mut history = History::fill(&cluster, 24, 1);
+    let (lost, first) = (cluster.part(3).held, history.messages.clone());
+    outgrow_the_log(&cluster, &mut history, 1);
+    let earlier = history.messages.clone();
+    cluster.lose_disk(3);
+    wait_until(SOON, "the loss is noticed", || (cluster.map().unreachable() == lost).then_some(()));
+    cluster.node(3).start(&["--rejoin"]);
+    assert_eq!(cluster.settled().incomplete, lost);
+    assert_eq!(cluster.status_json()["shards"]["lost_slots"], lost.len());
+    history.write(&cluster, 3, 2);
+    for node_id in cluster.node_ids() {
+        let mut served = history.read(&cluster, node_id);
+        served.retain(|_, (_, body)| body.has_content());
+        assert!(first.keys().any(|key| !served.contains_key(key)), "messages were lost");
+        for (key, message) in &history.messages {
+            let may_be_lost = earlier.contains_key(key) && lost.contains(slot_of(key.0, key.1));
+            let is_right = served.get(key).map_or(may_be_lost, |served| served == message);
+            assert!(is_right, "{key:?} at server {node_id}: {:?}", served.get(key));
+        }
+    }
+    cluster.same_state();
+    cluster.stop_and_dump_all();
+}

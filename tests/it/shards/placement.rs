@@ -1,0 +1,81 @@
+//! Where the history lies, and that it follows capacities, copies, members and retention.
+
+use super::disks::{assert_as_planned, surplus};
+use super::{History, SOON, Sharded};
+use crate::harness::wait_until;
+use rustchat::chat::shards::RANGE_MESSAGES;
+
+#[test]
+fn messages_lie_on_as_many_servers_as_wanted_and_a_long_room_is_split() {
+    let mut cluster = Sharded::start(&[3, 2, 1, 2, 0], 2);
+    assert_eq!(cluster.copies(), (2, 2));
+    for (node_id, share) in (1..).zip([192_u32, 128, 64, 128, 0]) {
+        let held = cluster.part(node_id).held.len();
+        assert!(held.abs_diff(share) * 100 <= share * 15, "server {node_id} has {held} slots");
+    }
+    let mut history = History::fill(&cluster, 32, 5);
+    let is_split =
+        |room: &_| cluster.holders(*room, 1) != cluster.holders(*room, RANGE_MESSAGES + 1);
+    let long = history.rooms.iter().copied().find(is_split).unwrap();
+    history.write_to(&cluster, 5, &[long], RANGE_MESSAGES as usize + 2000);
+    history.check_all(&cluster);
+    cluster.eventually(&["verify"]);
+    assert_as_planned(&mut cluster, &history);
+}
+
+#[test]
+fn copies_are_raised_and_lowered_and_a_new_server_takes_its_share() {
+    let mut cluster = Sharded::start(&[1, 1, 1], 1);
+    let mut history = History::fill(&cluster, 32, 5);
+    for copies in [3, 2] {
+        cluster.set_all(&[("copies", &copies.to_string())]);
+        history.write(&cluster, 2, 1);
+        cluster.settled();
+        assert_eq!(cluster.copies(), (copies, copies));
+    }
+    let before = cluster.settled();
+    cluster.add(4, 1);
+    history.write(&cluster, 4, 1);
+    let after = cluster.settled();
+    let gained =
+        before.servers.iter().map(|one| after.server(one.node_id).unwrap().held - one.held);
+    let among_the_old: u32 = gained.map(|slots| slots.len()).sum();
+    let taken = cluster.part(4).held.len();
+    assert!(taken >= 109 && taken + among_the_old <= 147, "{taken} + {among_the_old} of 128 moved");
+    assert_eq!(cluster.copies(), (2, 2));
+    history.check_all(&cluster);
+    assert_as_planned(&mut cluster, &history);
+}
+
+/// The leader decides where the history is cut, and has none of it.
+#[test]
+fn retention_reaches_all_holders_and_a_move_brings_nothing_back() {
+    let mut cluster = Sharded::start(&[1, 1, 0], 2);
+    let mut history = History::fill(&cluster, 8, 5);
+    history.write_to(&cluster, 1, &[history.rooms[7]], 1);
+    if cluster.leader().seat != 3 {
+        cluster.eventually(&["leader", "transfer", "3"]);
+    }
+    cluster.kill(2);
+    // Room for the last message alone.
+    cluster.eventually(&["retention", "set", "--size", "300B", "--yes"]);
+    wait_until(SOON, "the cut", || {
+        let served = history.read(&cluster, 3);
+        (served.values().filter(|(_, body)| body.has_content()).count() == 1).then_some(())
+    });
+    cluster.eventually(&["retention", "set", "--size", "none"]);
+    history.messages = history.messages.pop_last().into_iter().collect();
+    history.write(&cluster, 3, 2);
+    cluster.set(3, &[("capacity", "1")]);
+    cluster.up(2);
+    cluster.settled();
+    for node_id in cluster.node_ids() {
+        let mut served = history.read(&cluster, node_id);
+        served.retain(|_, (_, body)| body.has_content());
+        assert_eq!(served, history.messages, "server {node_id}");
+    }
+    wait_until(SOON, "no store has a removed text", || {
+        cluster.start_all();
+        surplus(&mut cluster, &history).is_empty().then_some(())
+    });
+}
