@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn none_is_given_before_its_time_and_each_has_the_time_that_was_planned() {
+    async fn messages_are_never_early_and_carry_their_scheduled_time() {
         let begin_ns = now_ns();
         let schedule = Schedule { begin_ns, per_second: 1000 };
         let mut times = schedule.start(20);

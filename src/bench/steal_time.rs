@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_host_took_what_the_eighth_number_says() {
+    fn steal_time_is_the_eighth_field() {
         let before = CpuTicks::of("cpu  10 0 10 70 0 5 5 0 0 0\ncpu0 1 2 3\n").unwrap();
         let after = CpuTicks::of("cpu  40 0 20 120 0 5 5 10 7 0\n").unwrap();
         assert_eq!(after.stolen_since(before), 10.0);

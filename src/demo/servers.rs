@@ -4,7 +4,9 @@
 
 use crate::config::StoreUrl;
 use crate::tls::{self, Fingerprint};
+use crate::wire::message::ServerAddress;
 use anyhow::{Context, bail};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, OpenOptions};
 use std::net::{TcpListener, UdpSocket};
@@ -52,6 +54,10 @@ pub(crate) struct Layout {
     pub admin: bool,
     /// Give each server a port for IRC clients, with its own certificate unless `plain` is set.
     pub irc: bool,
+    /// The capacity of each server, by node ID. Other servers have the default.
+    pub capacities: BTreeMap<u32, u32>,
+    /// Copies of the history; `None` for the default.
+    pub copies: Option<u32>,
 }
 
 impl Servers {
@@ -87,7 +93,7 @@ impl Servers {
             servers.key = Some(servers.make_keys(count).context("making keys")?);
         }
         for (node_id, store) in (1..=count).zip(stores) {
-            let child = servers.spawn(node_id, store)?;
+            let child = servers.spawn(node_id, store, &[])?;
             servers.children.push((node_id, child));
         }
         Ok(servers)
@@ -108,8 +114,29 @@ impl Servers {
         }
         let place = usize::try_from(node_id)?.checked_sub(1);
         let store = place.and_then(|place| self.stores.get(place)).cloned();
-        let child = self.spawn(node_id, &store.unwrap_or_default())?;
+        let child = self.spawn(node_id, &store.unwrap_or_default(), &[])?;
         *self.child(node_id)? = child;
+        Ok(())
+    }
+
+    /// Gives another server ports and a key. Once it is a member, [`Self::join`] starts it.
+    pub(crate) fn prepare(&mut self, capacity: u32) -> anyhow::Result<ServerAddress> {
+        self.stores.push(StoreUrl::Embedded);
+        let node_id = u32::try_from(self.stores.len())?;
+        self.layout.capacities.insert(node_id, capacity);
+        if self.key.is_some() {
+            tls::make_node(&self.dir.join("keys"), node_id, false, SystemTime::now())?;
+        }
+        let mut text = fs::read_to_string(self.conf())?;
+        let address = self.configure_node(node_id, &mut text, &mut Vec::new())?;
+        fs::write(self.conf(), text)?;
+        Ok(address)
+    }
+
+    /// Starts a prepared server.
+    pub(crate) fn join(&mut self, node_id: u32) -> anyhow::Result<()> {
+        let child = self.spawn(node_id, &StoreUrl::Embedded, &["--rejoin"])?;
+        self.children.push((node_id, child));
         Ok(())
     }
 
@@ -173,29 +200,40 @@ impl Servers {
         let mut text = format!("cluster = \"{name}\"\ndiscovery = {}\n", self.discovery);
         let mut held = Vec::new();
         for node_id in 1..=count {
-            let [client, peer] =
-                [TcpListener::bind("127.0.0.1:0")?, TcpListener::bind("127.0.0.1:0")?];
-            let [client_port, peer_port] = [client.local_addr()?.port(), peer.local_addr()?.port()];
-            write!(
-                text,
-                "[[node]]\nid = {node_id}\nhost = \"127.0.0.1\"\n\
-                 client = {client_port}\npeer = {peer_port}\n"
-            )?;
-            self.addresses.push(format!("127.0.0.1:{client_port}"));
-            held.extend([client, peer]);
-            if self.layout.irc {
-                let irc = TcpListener::bind("127.0.0.1:0")?;
-                self.irc.push(irc.local_addr()?.to_string());
-                held.push(irc);
-            }
-            if self.layout.admin {
-                let admin = TcpListener::bind("127.0.0.1:0")?;
-                writeln!(text, "admin = {}", admin.local_addr()?.port())?;
-                held.push(admin);
-            }
+            self.configure_node(node_id, &mut text, &mut held)?;
         }
         fs::write(self.conf(), text)?;
         Ok(())
+    }
+
+    /// Appends a server to the text of `nodes.conf`. Its ports stay bound in `held`.
+    fn configure_node(
+        &mut self,
+        node_id: u32,
+        text: &mut String,
+        held: &mut Vec<TcpListener>,
+    ) -> anyhow::Result<ServerAddress> {
+        let [client, peer] = [TcpListener::bind("127.0.0.1:0")?, TcpListener::bind("127.0.0.1:0")?];
+        let [client_port, peer_port] = [client.local_addr()?.port(), peer.local_addr()?.port()];
+        write!(
+            text,
+            "[[node]]\nid = {node_id}\nhost = \"127.0.0.1\"\n\
+             client = {client_port}\npeer = {peer_port}\n"
+        )?;
+        self.addresses.push(format!("127.0.0.1:{client_port}"));
+        held.extend([client, peer]);
+        if self.layout.irc {
+            let irc = TcpListener::bind("127.0.0.1:0")?;
+            self.irc.push(irc.local_addr()?.to_string());
+            held.push(irc);
+        }
+        if self.layout.admin {
+            let admin = TcpListener::bind("127.0.0.1:0")?;
+            writeln!(text, "admin = {}", admin.local_addr()?.port())?;
+            held.push(admin);
+        }
+        let host = "127.0.0.1".to_owned();
+        Ok(ServerAddress { seat: node_id, host, client: client_port, peer: peer_port })
     }
 
     fn make_keys(&self, count: u32) -> anyhow::Result<Fingerprint> {
@@ -207,7 +245,7 @@ impl Servers {
         Ok(key)
     }
 
-    fn spawn(&self, node_id: u32, store: &StoreUrl) -> anyhow::Result<Child> {
+    fn spawn(&self, node_id: u32, store: &StoreUrl, options: &[&str]) -> anyhow::Result<Child> {
         let program = std::env::current_exe().context("finding this program")?;
         let mut command = Command::new(program);
         // Keep the settings of this machine's server and of this user away from these servers.
@@ -219,7 +257,11 @@ impl Servers {
         }
         command.env_remove("NOTIFY_SOCKET").env("RUSTCHAT_CONFIG", "/dev/null");
         command.args(["serve", "--until-stdin-closes", "--node", &node_id.to_string(), "--nodes"]);
-        command.arg(self.conf()).arg("--data").arg(self.data(node_id));
+        command.arg(self.conf()).arg("--data").arg(self.data(node_id)).args(options);
+        if let Some(capacity) = self.layout.capacities.get(&node_id) {
+            command.arg("--capacity").arg(capacity.to_string());
+        }
+        command.args(self.layout.copies.map(|copies| format!("--copies={copies}")));
         if let Some((_, address)) = (1..).zip(&self.irc).find(|(id, _)| *id == node_id) {
             command.args(["--irc", address]);
             if self.key.is_some() {

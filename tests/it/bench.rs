@@ -277,6 +277,29 @@ fn a_history_is_stored_and_read_again() {
 }
 
 #[test]
+fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
+    let words = ["shards", "--stored", "3000", "--users", "16", "--messages", "50"];
+    let more = ["--pages", "20", "--seconds", "1", "--max-slowdown", "1e-9", "--max-remote", "1e9"];
+    let (code, shards) = report(&[&words[..], &more].concat());
+    assert_eq!((code, &shards["job"]), (Some(1), &"shards".into()), "a bound was missed");
+    assert_eq!(shards["verdict"]["why"].as_array().unwrap().len(), 1, "{shards}");
+    let [sharded, unsharded] = ["sharded", "unsharded"].map(|cluster| {
+        let disks = shards[cluster]["disks"].as_array().unwrap();
+        assert!(disks.len() == 5 && number(&disks[4], "log_bytes") > 300_000.0, "{shards}");
+        disks
+            .iter()
+            .map(|disk| number(disk, "log_bytes") + number(disk, "table_bytes"))
+            .sum::<f64>()
+    });
+    assert!((number(&shards, "disk_ratio") - sharded / unsharded).abs() < 1e-9, "{shards}");
+    let (pages, growth) = (&shards["pages"], &shards["growth"]);
+    assert!(pages["local"]["count"] == 20 && pages["remote"]["count"] == 20, "{shards}");
+    let moved = number(growth, "moved_slots") / number(growth, "share_slots");
+    assert!((0.85..1.15).contains(&moved) && number(growth, "moved_bytes") > 0.0, "{shards}");
+    assert!(number(&growth["during"], "count") > 0.0, "{shards}");
+}
+
+#[test]
 fn a_stream_reaches_an_irc_client_over_tls() {
     let (code, report) = report(&["irc", "--messages", "2000", "--clients", "20"]);
     assert_eq!(code, Some(0), "{report}");

@@ -8,12 +8,22 @@ use crate::wire::code::Role;
 use crate::wire::message::Status;
 use anyhow::{Context, bail};
 use async_trait::async_trait;
+use serde::Serialize;
 use std::time::{Duration, Instant};
 
 /// Deadline for a restarted server to catch up, and for a cluster to have a leader.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// How often the servers are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The disk space that is allocated to a server's files.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub(crate) struct DiskUse {
+    /// History and state.
+    pub table_bytes: u64,
+    /// The Raft log and the store's journal, which do not grow with the history.
+    pub log_bytes: u64,
+}
 
 /// Control over the servers of a job.
 #[async_trait]
@@ -41,6 +51,18 @@ pub(crate) trait ClusterControl: Send {
     /// # Errors
     /// The disk usage cannot be determined.
     fn disk_bytes(&self, node_id: u32) -> anyhow::Result<u64>;
+
+    /// The same by kind of file, without the holes in sparse files.
+    ///
+    /// # Errors
+    /// The disk usage cannot be determined.
+    fn disk_use(&self, node_id: u32) -> anyhow::Result<DiskUse>;
+
+    /// Starts another server. Returns its address for clients when it votes.
+    ///
+    /// # Errors
+    /// The server cannot be started, or is not accepted in time.
+    async fn add(&mut self, capacity: u32) -> anyhow::Result<String>;
 
     /// The sum of a counter of all servers. `series` is its name with the labels, as in the
     /// metrics.

@@ -8,5 +8,7 @@ pub(crate) mod history;
 pub(crate) mod links;
 mod numbers;
 pub(crate) mod presence;
+mod probe;
+pub(crate) mod shards;
 
-pub(crate) use cluster_control::ClusterControl;
+pub(crate) use cluster_control::{ClusterControl, DiskUse};

@@ -78,8 +78,8 @@ fn stores(store: &str, servers: u32) -> anyhow::Result<Vec<StoreUrl>> {
         anyhow::bail!(NO_MONGODB);
     }
     let run = rand::random::<u32>();
-    let of_seat = |node_id| store.with_database(&format!("rustchat_bench_{run:08x}_{node_id}"));
-    let stores: Result<Vec<_>, String> = (1..=servers).map(of_seat).collect();
+    let store_of = |node_id| store.with_database(&format!("rustchat_bench_{run:08x}_{node_id}"));
+    let stores: Result<Vec<_>, String> = (1..=servers).map(store_of).collect();
     stores.map_err(|why| anyhow::anyhow!("--store: {why}"))
 }
 

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_user_has_an_address_of_this_machine_for_themselves() {
+    fn every_user_has_its_own_loopback_address() {
         let addresses: std::collections::BTreeSet<_> = (0..10_000).map(address).collect();
         assert_eq!(addresses.len(), 10_000);
         assert!(addresses.iter().all(IpAddr::is_loopback));

@@ -2,20 +2,19 @@
 //! other clients are affected when a server is killed.
 
 mod idle_clients;
-mod probe;
 mod report;
 mod server_changes;
 
 pub(crate) use report::{Acks, Bounds, ConnectionsReport, Kill};
 
 use super::cluster_control::ClusterControl;
+use super::probe::Probe;
 use crate::bench::clients::DEADLINE;
 use crate::bench::measure::statuses_of;
 use crate::client::Finding;
 use crate::wire::message::Status;
 use anyhow::{Context, bail};
 use idle_clients::{IdleClients, rest};
-use probe::Probe;
 use report::{per_client, within};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;

@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_bound_counts_for_what_it_is_about() {
+    fn each_bound_applies_to_its_own_figure() {
         let judge = |max_client_bytes, max_resume_s| {
             let bounds = Bounds { max_client_bytes, max_resume_s };
             let verdict = bounds.judge(1000, &[("follower", 2.0), ("leader", 4.0)]);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_all_is_over_with_its_last_one() {
+    fn percentiles_use_the_nearest_rank() {
         let times: Vec<_> = (1..=200).map(Duration::from_secs).collect();
         assert_eq!([50, 99, 100].map(|part| within(&times, part)), [100.0, 198.0, 200.0]);
         assert_eq!(within(&times[..1], 50), 1.0);

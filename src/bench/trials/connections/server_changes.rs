@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_lost_a_server_is_back_once_it_has_another_one() {
+    fn a_client_counts_as_reconnected_once_it_has_another_server() {
         let (start, second) = (Instant::now(), Duration::from_secs(1));
         let mut places = ServerChanges::default();
         for node_id in [1, 2, 2] {

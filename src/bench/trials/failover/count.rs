@@ -71,7 +71,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     #[test]
-    fn what_is_missing_or_comes_twice_is_counted() {
+    fn lost_and_duplicate_messages_are_counted() {
         let mut got = Received::default();
         got.take(1, 10);
         got.take(11, 1);
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn it_counts_as_a_list_of_all_numbers_would() {
+    fn counts_match_a_naive_model() {
         seeds(300, |rng| {
             let (mut got, mut seen, mut high) = (Received::default(), BTreeMap::new(), 0_u64);
             for _ in 0..rng.random_range(1..30) {

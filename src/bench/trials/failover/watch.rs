@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_under_way_before_is_not_new() {
+    fn messages_already_in_flight_do_not_count_as_new() {
         let (mut ledger, start) = (Ledger { handed: 5, ..Ledger::default() }, Instant::now());
         let at = |ms| start + Duration::from_millis(ms);
         assert!(!ledger.acknowledge(2, at(0)));
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_waits_is_woken() {
+    async fn waiters_are_woken() {
         let watch = AckMonitor::default();
         watch.begin();
         let other = watch.clone();

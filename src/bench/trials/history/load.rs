@@ -22,13 +22,13 @@ const CONVERSATIONS: usize = 10;
 const BURST: u64 = 10;
 
 /// The writers and readers, logged in.
-pub(super) struct HistoryClients {
+pub(in crate::bench::trials) struct HistoryClients {
     writers: Vec<BenchClient>,
     receivers: Vec<BenchClient>,
 }
 
 /// The stored history and its clients.
-pub(super) struct Loaded {
+pub(in crate::bench::trials) struct Loaded {
     pub writers: Vec<Client>,
     /// The readers. The first one has the long conversation.
     pub readers: Vec<Reader>,
@@ -38,8 +38,10 @@ pub(super) struct Loaded {
 }
 
 /// A reader that has received its messages and is still connected.
-pub(super) struct Reader {
+pub(in crate::bench::trials) struct Reader {
     pub client: Client,
+    /// Node ID of its server.
+    pub node_id: u32,
     /// The reader's conversations, each with its last seq.
     pub conversations: Vec<(ConversationId, u64)>,
 }
@@ -48,7 +50,7 @@ type SharedProgress = Arc<Mutex<(u64, Progress)>>;
 
 /// Logs in all clients. They stay until the end, so that the measurements compare the history and
 /// not the number of clients.
-pub(super) async fn enter(plan: &Plan) -> anyhow::Result<HistoryClients> {
+pub(in crate::bench::trials) async fn enter(plan: &Plan) -> anyhow::Result<HistoryClients> {
     let tag = rand::random::<u32>();
     let pairs = usize::try_from(plan.users / 2)?.max(1);
     let accounts = (0..=pairs)
@@ -62,7 +64,10 @@ pub(super) async fn enter(plan: &Plan) -> anyhow::Result<HistoryClients> {
 }
 
 /// Stores all messages, as fast as the servers accept them.
-pub(super) async fn run(plan: &Plan, people: HistoryClients) -> anyhow::Result<Loaded> {
+pub(in crate::bench::trials) async fn run(
+    plan: &Plan,
+    people: HistoryClients,
+) -> anyhow::Result<Loaded> {
     let HistoryClients { writers, receivers } = people;
     // Without the pair that has the long conversation.
     let pairs = writers.len().saturating_sub(1);
@@ -137,6 +142,10 @@ async fn receive(
         let run: Run = match event.with_context(|| format!("{} ended", person.name))? {
             ClientEvent::Messages(run) => run,
             ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
+            ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) => {
+                person.node_id = node_id;
+                continue;
+            }
             _ => continue,
         };
         let last = last.entry(run.conversation).or_default();
@@ -151,10 +160,10 @@ async fn receive(
         shown.1.update(done);
     }
     ensure!(got == messages, "{}: {got} messages instead of {messages}", person.name);
-    let BenchClient { client, mut events, .. } = person;
+    let BenchClient { client, node_id, mut events, .. } = person;
     // A client whose events wait stops reading from its server.
     tokio::spawn(async move { while events.recv().await.is_some() {} });
-    Ok(Reader { client, conversations: last.into_iter().collect() })
+    Ok(Reader { client, node_id, conversations: last.into_iter().collect() })
 }
 
 #[cfg(test)]
@@ -181,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_reads_as_much() {
+    fn receivers_get_equal_shares() {
         for pairs in [1, 3, 10, 100] {
             let mut read = vec![0; pairs + 1];
             for n in 1..=pairs {

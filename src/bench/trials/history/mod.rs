@@ -1,8 +1,8 @@
 //! The job with a long history. It compares the message rate of an empty and a full cluster, and
 //! measures reads of old messages, the restart of a server, and memory and disk usage.
 
-mod load;
-mod pages;
+pub(super) mod load;
+pub(super) mod pages;
 mod report;
 
 pub(crate) use report::{Bounds, HistoryReport};
@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
 /// How often the stream is measured. The median counts.
-const STREAMS: u32 = 5;
+pub(super) const STREAMS: u32 = 5;
 /// Longest wait for the servers to finish their deferred work, and how much is added for each
 /// million messages. On a busy machine the servers may never look idle.
 const SETTLE: Duration = Duration::from_secs(5);
@@ -115,6 +115,14 @@ pub(crate) async fn run(
 
 /// Measures the stream several times. Returns the messages acknowledged per second of each.
 async fn stream(plan: &Plan) -> anyhow::Result<Vec<f64>> {
+    let mut rates = Vec::new();
+    for _ in 0..STREAMS {
+        rates.push(one_stream(plan).await?);
+    }
+    Ok(rates)
+}
+
+pub(super) async fn one_stream(plan: &Plan) -> anyhow::Result<f64> {
     let stream = StreamPlan {
         job: Job::Stream,
         messages: plan.messages,
@@ -126,11 +134,7 @@ async fn stream(plan: &Plan) -> anyhow::Result<Vec<f64>> {
         progress: plan.progress,
         bounds: StreamBounds::default(),
     };
-    let mut rates = Vec::new();
-    for _ in 0..STREAMS {
-        rates.push(bench::run(&stream).await?.figures.messages_per_s);
-    }
-    Ok(rates)
+    Ok(bench::run(&stream).await?.figures.messages_per_s)
 }
 
 /// The highest memory usage seen of each server, ordered by node ID.

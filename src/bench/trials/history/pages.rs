@@ -21,20 +21,30 @@ pub(super) async fn run(plan: &Plan, readers: &[Reader]) -> anyhow::Result<Histo
     for n in 0..plan.pages {
         let place = choose(readers, n % 2 == 0);
         let (reader, conversation, last) = place.context("there is nothing to read")?;
-        let from = rand::rng().random_range(1..=last.saturating_sub(PAGE - 1).max(1));
-        let to = last.min(from + PAGE - 1);
-        let begin = Instant::now();
-        let runs = reader.client.history(conversation, from, to, false).await?;
-        times.record(u64::try_from(begin.elapsed().as_nanos())?.max(1))?;
-        let count: u64 = runs.iter().map(Run::count).sum();
-        let first = runs.first().map(|run| run.first_seq);
-        ensure!(
-            first == Some(from) && count == to + 1 - from,
-            "messages {from} to {to} were asked for: {count} came, from {first:?} on"
-        );
+        times.record(time_page(reader, conversation, (1, last)).await?)?;
         progress.update(n.into());
     }
     Ok(times)
+}
+
+/// Reads a random page between these seqs. Returns how long that took, in nanoseconds.
+pub(in crate::bench::trials) async fn time_page(
+    reader: &Reader,
+    conversation: ConversationId,
+    (first, last): (u64, u64),
+) -> anyhow::Result<u64> {
+    let from = rand::rng().random_range(first..=last.saturating_sub(PAGE - 1).max(first));
+    let to = last.min(from + PAGE - 1);
+    let begin = Instant::now();
+    let runs = reader.client.history(conversation, from, to, false).await?;
+    let took = u64::try_from(begin.elapsed().as_nanos())?.max(1);
+    let count: u64 = runs.iter().map(Run::count).sum();
+    let first = runs.first().map(|run| run.first_seq);
+    ensure!(
+        first == Some(from) && count == to + 1 - from,
+        "messages {from} to {to} were asked for: {count} came, from {first:?} on"
+    );
+    Ok(took)
 }
 
 /// Chooses the long conversation or a random other one. Returns a client that may read it, and its

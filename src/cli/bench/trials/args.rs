@@ -18,6 +18,9 @@ pub enum TrialArgs {
     /// Store many messages, and measure what that costs: sending speed, reading old messages,
     /// restart time, memory and disk
     History(HistoryArgs),
+    /// Five servers with capacities 4, 4, 2, 1, 1: disk and speed with three copies of the history
+    /// and with five, pages from other servers, and the cost of adding a sixth
+    Shards(ShardsArgs),
 }
 
 #[derive(Clone, Debug, Args)]
@@ -140,6 +143,47 @@ pub struct HistoryArgs {
     /// Exit with 1 if the speed after storing is less than this fraction of the speed before
     #[arg(long, value_name = "PART", value_parser = bound)]
     pub min_ratio: Option<f64>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct ShardsArgs {
+    /// Number of messages to store in each cluster; a million take 1 GB of disk in all
+    #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(1000..))]
+    pub stored: u64,
+    /// Number of users; half of them write, each to ten others
+    #[arg(long, value_name = "N", default_value_t = 24, value_parser = value_parser!(u32).range(16..=1000))]
+    pub users: u32,
+    /// Number of messages to send for measuring the speed, before and after storing
+    #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..))]
+    pub messages: u64,
+    /// Number of local pages to read, of 50 old messages each, and of remote ones
+    #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=1_000_000))]
+    pub pages: u32,
+    /// How long to measure the latency before a server is added, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = value_parser!(u64).range(1..=86_400))]
+    pub seconds: u64,
+    /// Message size in bytes
+    #[arg(long, value_name = "B", default_value_t = 100, value_parser = value_parser!(u32).range(17..=16_384))]
+    pub size: u32,
+    #[command(flatten)]
+    pub window: WindowArgs,
+    /// Use no TLS
+    #[arg(long)]
+    pub insecure_plain: bool,
+    /// Exit with 1 if a server's history differs from its share by more than this percentage
+    #[arg(long, value_name = "PERCENT", value_parser = bound)]
+    pub max_deviation: Option<f64>,
+    /// Exit with 1 if the 99th percentile of remote pages exceeds that of local ones by more than
+    /// this many milliseconds
+    #[arg(long, value_name = "MS", value_parser = bound)]
+    pub max_remote: Option<f64>,
+    /// Exit with 1 if adding a server raises the 99th percentile of messages by more than this
+    /// factor
+    #[arg(long, value_name = "FACTOR", value_parser = bound)]
+    pub max_slowdown: Option<f64>,
     /// Print one JSON object
     #[arg(long)]
     pub json: bool,

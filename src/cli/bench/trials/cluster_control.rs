@@ -1,12 +1,22 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::bench::trials::ClusterControl;
+use crate::bench::trials::{ClusterControl, DiskUse};
 use crate::cli::operate::{self, AdminReply, args::AdminArgs};
 use crate::demo::servers::Servers;
+use crate::wire::message::ServerAddress;
 use anyhow::bail;
 use async_trait::async_trait;
-use serde_json::json;
-use std::path::Path;
+use serde_json::{Value, json};
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Time limit for a new server to catch up.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(120);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+/// The unit of `st_blocks`.
+const BLOCK_BYTES: u64 = 512;
 
 #[async_trait]
 impl ClusterControl for Servers {
@@ -19,16 +29,32 @@ impl ClusterControl for Servers {
     }
 
     async fn transfer(&mut self, to: u32) -> anyhow::Result<()> {
-        let admin = AdminArgs { nodes: Some(self.conf()), ..AdminArgs::default() };
-        match operate::send_order(&admin, &json!({ "order": "transfer", "seat": to })).await {
-            Ok(AdminReply::Done(_)) => Ok(()),
-            Ok(AdminReply::Failed(failure)) | Err(failure) => Err(failure.error),
-            Ok(AdminReply::Nobody(why) | AdminReply::Confirm { text: why, .. }) => bail!(why),
-        }
+        order(self.conf(), &json!({ "order": "transfer", "seat": to })).await
     }
 
     fn disk_bytes(&self, node_id: u32) -> anyhow::Result<u64> {
-        Ok(bytes(&self.data(node_id))?)
+        Ok(files(&self.data(node_id))?.iter().map(|(_, data)| data.len()).sum())
+    }
+
+    fn disk_use(&self, node_id: u32) -> anyhow::Result<DiskUse> {
+        let mut disk = DiskUse::default();
+        for (path, data) in files(&self.data(node_id))? {
+            let is_log = path.extension().is_some_and(|kind| kind == "wal" || kind == "jnl");
+            let sum = if is_log { &mut disk.log_bytes } else { &mut disk.table_bytes };
+            *sum += data.blocks() * BLOCK_BYTES;
+        }
+        Ok(disk)
+    }
+
+    async fn add(&mut self, capacity: u32) -> anyhow::Result<String> {
+        let address = self.prepare(capacity)?;
+        let ServerAddress { seat, host, client, peer } = &address;
+        let add =
+            json!({ "order": "add", "seat": seat, "host": host, "client": client, "peer": peer });
+        order_until_done(self, &add).await?;
+        self.join(*seat)?;
+        order_until_done(self, &json!({ "order": "promote", "seat": seat })).await?;
+        Ok(address.for_clients())
     }
 
     async fn counter(&mut self, series: &str) -> anyhow::Result<u64> {
@@ -39,17 +65,39 @@ impl ClusterControl for Servers {
     }
 }
 
-/// Total size of the files below a directory. Ignores files that are deleted meanwhile.
-fn bytes(dir: &Path) -> std::io::Result<u64> {
-    let mut sum = 0;
+async fn order(nodes: PathBuf, wanted: &Value) -> anyhow::Result<()> {
+    let admin = AdminArgs { nodes: Some(nodes), ..AdminArgs::default() };
+    match operate::send_order(&admin, wanted).await {
+        Ok(AdminReply::Done(_)) => Ok(()),
+        Ok(AdminReply::Failed(failure)) | Err(failure) => Err(failure.error),
+        Ok(AdminReply::Nobody(why) | AdminReply::Confirm { text: why, .. }) => bail!(why),
+    }
+}
+
+/// Repeats an order that is refused while a server is behind.
+async fn order_until_done(servers: &mut Servers, wanted: &Value) -> anyhow::Result<()> {
+    let begin = Instant::now();
+    loop {
+        let result = order(servers.conf(), wanted).await;
+        if result.is_ok() || begin.elapsed() > JOIN_TIMEOUT {
+            return result;
+        }
+        servers.check()?;
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+}
+
+/// The files below a directory, without those that are deleted meanwhile.
+fn files(dir: &Path) -> std::io::Result<Vec<(PathBuf, Metadata)>> {
+    let mut all = Vec::new();
     for entry in std::fs::read_dir(dir)? {
         let entry = entry?;
         match entry.metadata() {
-            Ok(data) if data.is_dir() => sum += bytes(&entry.path())?,
-            Ok(data) => sum += data.len(),
+            Ok(data) if data.is_dir() => all.extend(files(&entry.path())?),
+            Ok(data) => all.push((entry.path(), data)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
     }
-    Ok(sum)
+    Ok(all)
 }

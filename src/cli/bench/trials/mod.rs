@@ -7,14 +7,15 @@ mod cluster_control;
 use super::cluster::{start, wait_for_leader};
 use super::{files, plan, progress, show};
 use crate::bench::Job;
-use crate::bench::trials::{connections, failover, history, links, presence};
+use crate::bench::trials::{connections, failover, history, links, presence, shards};
 use crate::cli::outcome::End;
 use crate::client::Finding;
 use crate::client::security::Security;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
-    ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnArgs, PresenceArgs, TrialArgs,
+    ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnArgs, PresenceArgs, ShardsArgs,
+    TrialArgs,
 };
 use std::time::Duration;
 
@@ -29,6 +30,7 @@ pub(super) async fn run(args: &TrialArgs) -> anyhow::Result<End> {
         TrialArgs::Links(args) => links(args).await,
         TrialArgs::Failover(args) => failover(args).await,
         TrialArgs::History(args) => history(args).await,
+        TrialArgs::Shards(args) => shards(args).await,
     }
 }
 
@@ -70,6 +72,40 @@ async fn history(args: &HistoryArgs) -> anyhow::Result<End> {
         },
     };
     let report = history::run(&plan, &mut servers).await?;
+    show(args.json, &report, &report.text(), report.verdict.as_ref())
+}
+
+async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
+    let servers = u32::try_from(shards::CAPACITIES.len())?;
+    let start = async |copies| {
+        let capacities = (1..).zip(shards::CAPACITIES).collect();
+        let layout = Layout { capacities, copies: Some(copies), ..Layout::default() };
+        let own = OwnArgs { servers, insecure_plain: args.insecure_plain };
+        let (servers, finding) = start_cluster_as(&own, layout).await?;
+        let plan = history::Plan {
+            stored: args.stored,
+            users: args.users,
+            messages: args.messages,
+            pages: args.pages,
+            size: usize::try_from(args.size)?,
+            window: args.window.window,
+            finding,
+            progress: progress(args.json),
+            bounds: history::Bounds::default(),
+        };
+        anyhow::Ok((servers, plan))
+    };
+    let (mut control, plan) = start(shards::COPIES).await?;
+    let sharded = shards::Cluster { plan, control: &mut control };
+    let (mut control, plan) = start(servers).await?;
+    let unsharded = shards::Cluster { plan, control: &mut control };
+    let bounds = shards::Bounds {
+        max_deviation_percent: args.max_deviation,
+        max_remote_ms: args.max_remote,
+        max_slowdown: args.max_slowdown,
+    };
+    let baseline = Duration::from_secs(args.seconds);
+    let report = shards::run((sharded, unsharded), baseline, bounds).await?;
     show(args.json, &report, &report.text(), report.verdict.as_ref())
 }
 
@@ -134,8 +170,12 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
 /// Starts servers with the embedded store and an admin port. Dropping them stops them and removes
 /// their data.
 async fn start_cluster(args: &OwnArgs) -> anyhow::Result<(Servers, Finding)> {
+    start_cluster_as(args, Layout::default()).await
+}
+
+async fn start_cluster_as(args: &OwnArgs, layout: Layout) -> anyhow::Result<(Servers, Finding)> {
     let (cluster, plain) = (CLUSTER.to_owned(), args.insecure_plain);
-    let layout = Layout { cluster, plain, admin: true, ..Layout::default() };
+    let layout = Layout { cluster, plain, admin: true, ..layout };
     let stores = vec![StoreUrl::Embedded; args.servers as usize];
     let (servers, finding) = start(&layout, &stores, Security { plain, ..Security::default() })?;
     wait_for_leader(&finding).await?;

@@ -1,4 +1,4 @@
-//! Two clients that chat at a steady rate while others are idle or reconnect. Each message is timed
+//! Two clients that chat at a steady rate while a job disturbs the cluster. Each message is timed
 //! from when it was due.
 
 use crate::bench::clients::{BenchClient, DEADLINE, account, close_all, log_in};
@@ -11,7 +11,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// Messages per second.
+/// Messages per second, unless the job sets a rate.
 const RATE: u32 = 200;
 /// Bytes of a body.
 const SIZE: usize = 100;
@@ -24,6 +24,7 @@ pub(super) struct Probe {
     receiver: Client,
     /// Messages that the receiver has got.
     got: watch::Receiver<u64>,
+    per_second: u32,
 }
 
 impl Probe {
@@ -53,7 +54,11 @@ impl Probe {
         let sender = Sender::new(sender, vec![Target::User(user)], SIZE)?;
         let (count, got) = watch::channel(0);
         tokio::spawn(receive(events, count));
-        Ok(Self { sender, receiver: client, got })
+        Ok(Self { sender, receiver: client, got, per_second: RATE })
+    }
+
+    pub(super) fn at_rate(self, per_second: u32) -> Self {
+        Self { per_second, ..self }
     }
 
     /// Chats until `stop` resolves. Returns how long each message waited for its acknowledgement,
@@ -65,7 +70,7 @@ impl Probe {
         &mut self,
         stop: impl Future<Output = ()>,
     ) -> anyhow::Result<Histogram<u64>> {
-        self.sender.flow(RATE, stop).await
+        self.sender.flow(self.per_second, stop).await
     }
 
     /// Waits until all messages are received, and closes both clients.

@@ -1,0 +1,59 @@
+//! Adds a server while a client sends at a fixed rate.
+
+use super::report::{Growth, Latency};
+use super::{Cluster, copied_bytes, placed, share};
+use crate::bench::progress::print_line;
+use crate::bench::trials::probe::Probe;
+use crate::chat::shards::{SLOTS, Slots};
+use crate::wire::shard_status::{HolderView, ShardStatus};
+use anyhow::Context;
+use std::time::{Duration, Instant};
+use tokio_util::sync::CancellationToken;
+
+/// Messages per second.
+const RATE: u32 = 1000;
+/// The capacity of the new server.
+const CAPACITY: u32 = 1;
+
+/// `history_bytes` is the size of one whole copy.
+pub(super) async fn run(
+    cluster: &mut Cluster<'_>,
+    baseline: Duration,
+    history_bytes: f64,
+) -> anyhow::Result<Growth> {
+    let mut finding = cluster.plan.finding.clone();
+    let mut probe = Probe::start(&finding, 0).await?.at_rate(RATE);
+    let before = probe.flow(tokio::time::sleep(baseline)).await?;
+    let old = placed(&finding).await?;
+    print_line(cluster.plan.progress, "adding a server");
+    let (begin, stop) = (Instant::now(), CancellationToken::new());
+    let moving = stop.clone().drop_guard();
+    // A task of its own, because starting a server blocks this one.
+    let sending = tokio::spawn(async move {
+        let waits = probe.flow(stop.cancelled()).await?;
+        probe.end().await.map(|()| waits)
+    });
+    finding.servers.push(cluster.control.add(CAPACITY).await?);
+    let new = placed(&finding).await?;
+    let move_s = begin.elapsed().as_secs_f64();
+    drop(moving);
+    let during = sending.await??;
+    let (from, to) = old.first().zip(new.first()).context("no server answers")?;
+    Ok(Growth {
+        capacity: CAPACITY,
+        share_bytes: (share(CAPACITY, CAPACITY) * history_bytes) as u64,
+        moved_bytes: copied_bytes(&new).saturating_sub(copied_bytes(&old)),
+        share_slots: share(CAPACITY, CAPACITY) * SLOTS as f64,
+        moved_slots: moved_slots(from, to),
+        move_s,
+        rate: RATE,
+        before: Latency::of(&before),
+        during: Latency::of(&during),
+    })
+}
+
+/// The slots that any server has gained.
+fn moved_slots(from: &ShardStatus, to: &ShardStatus) -> u32 {
+    let had = |server: &HolderView| from.server(server.node_id).map_or(Slots::NONE, |old| old.held);
+    to.servers.iter().map(|server| (server.held - had(server)).len()).sum()
+}
