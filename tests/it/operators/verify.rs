@@ -3,16 +3,20 @@
 use super::get;
 use crate::harness::{Cluster, Stores, texts, wait_until};
 use bytes::Bytes;
+use rustchat::chat::command::Command;
 use rustchat::chat::message::Body;
-use rustchat::chat::write::Write;
+use rustchat::chat::write::{Registration, Write};
 use rustchat::store::record::{LogEntry, LogId, Table};
 use rustchat::store::{Store, embedded};
 use rustchat::wire::raft::{Batch, Payload};
-use rustchat::wire::stored;
+use rustchat::wire::{log, stored};
 use serde_json::Value;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(60);
+/// A command that is cut short, and one of a kind that this program does not know.
+const DAMAGED: Bytes = Bytes::from_static(&[0x0a, 0xff]);
+const NEWER: Bytes = Bytes::from_static(&[0xba, 0x06, 0x00]);
 
 fn verify(cluster: &Cluster) -> Value {
     wait_until(SOON, "a majority answers", || {
@@ -154,20 +158,86 @@ fn a_server_that_applied_other_writes_notices_it_by_itself() {
     });
 }
 
+/// Appends an entry with these items, and returns its index.
+async fn append(store: &dyn Store, items: Vec<Bytes>) -> u64 {
+    let last = store.bounds().last.unwrap();
+    let id = LogId { index: last.index + 1, ..last };
+    let payload = Payload::Batch(Batch { at_ms: 1, items }.encode()).encode();
+    store.append(vec![LogEntry { id, payload }], Box::new(Result::unwrap)).await.unwrap();
+    id.index
+}
+
+/// Three servers whose logs end with an entry that closes the registration. On the `damaged` ones
+/// it also has a damaged command, where the others have a valid one.
+fn with_poison(damaged: &[u32]) -> (Cluster, u64) {
+    let mut cluster = Cluster::start(3);
+    cluster.healthy();
+    cluster.person("alice").register();
+    crate::hooks::create_ops(&cluster);
+    cluster.same_state();
+    cluster.kill_all();
+    let set = |registration| log::encode_command(&Command::SetRegistration(registration));
+    let index = tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let stores = [1, 2, 3].map(|id| embedded::open(&cluster.node(id).data, id, None).unwrap());
+        let longest = stores.iter().max_by_key(|store| store.bounds().last).unwrap();
+        let end = longest.bounds().last.unwrap().index + 1;
+        for (store, id) in stores.iter().zip(1..) {
+            let missing = longest.read(store.bounds().last.unwrap().index + 1, end).await.unwrap();
+            store.append(missing, Box::new(Result::unwrap)).await.unwrap();
+            let second = if damaged.contains(&id) { DAMAGED } else { set(Registration::Invite) };
+            append(store, vec![set(Registration::Closed), second]).await;
+        }
+        for store in stores {
+            store.close().await.unwrap();
+        }
+        end
+    });
+    cluster.start_all();
+    (cluster, index)
+}
+
 #[test]
-fn a_server_stays_up_to_name_a_poison_entry() {
+fn a_command_that_no_server_can_apply_is_quarantined_on_all() {
+    let (cluster, index) = with_poison(&[1, 2, 3]);
+    // A server that starts late may get a snapshot instead of the entry.
+    wait_until(SOON, "the servers count and name the entry", || {
+        let told = cluster.node_ids().into_iter().filter(|id| {
+            has_metric(&cluster, *id, "rustchat_raft_poison_entries_total 1")
+                && cluster.log(*id).contains(&format!("entry {index} of the log is quarantined"))
+        });
+        (told.count() >= 2).then_some(())
+    });
+    cluster.person("alice").send("alice", &["the chat goes on"]);
+    assert_eq!(verify_all(&cluster)["verdict"], "equal");
+    assert!(cluster.done(&["registration"]).starts_with("closed"), "the rest of it is applied");
+    assert!(!cluster.status_json().to_string().contains("poison_entry"));
+}
+
+#[test]
+fn a_server_leaves_out_nothing_that_others_have_applied() {
+    let (cluster, _) = with_poison(&[3]);
+    wait_until(SOON, "only that server stops", || {
+        let node = &cluster.status_json()["nodes"][2];
+        (node["role"] == "down" && node["reasons"][0] == "poison_entry").then_some(())
+    });
+    cluster.person("alice").send("alice", &["the chat goes on"]);
+}
+
+#[test]
+fn servers_without_keys_are_compared_too() {
+    let cluster = Cluster::setup().plain().start(2);
+    cluster.healthy();
+    assert_eq!(verify_all(&cluster)["verdict"], "equal");
+}
+
+#[test]
+fn a_server_stays_up_to_name_an_entry_of_a_newer_program() {
     let mut cluster = Cluster::start(1);
     cluster.healthy();
+    crate::hooks::create_ops(&cluster);
     assert!(has_metric(&cluster, 1, "rustchat_raft_poison_entry 0"));
     let mut index = 0;
-    tamper(&mut cluster, 1, async |store| {
-        let last = store.bounds().last.unwrap();
-        index = last.index + 1;
-        let batch = Batch { at_ms: 1, items: vec![Bytes::from_static(&[0x0a, 0xff])] };
-        let payload = Payload::Batch(batch.encode()).encode();
-        let entry = LogEntry { id: LogId { index, ..last }, payload };
-        store.append(vec![entry], Box::new(Result::unwrap)).await.unwrap();
-    });
+    tamper(&mut cluster, 1, async |store| index = append(store, vec![NEWER]).await);
     // The second time, the entry is known to be committed at the start.
     for _ in 0..2 {
         cluster.start_all();
