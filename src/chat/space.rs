@@ -38,7 +38,7 @@ pub struct ClusterSpace {
     pub version: u64,
     /// Deletions whose bytes still count, because only the stores know their sizes.
     pub deletions: u64,
-    /// Messages from before [`ADMIN_FORMAT`] are not counted yet.
+    /// Messages from before [`ADMIN_FORMAT`], or from a merged backup, are not counted yet.
     pub is_partial: bool,
 }
 

@@ -12,7 +12,7 @@ use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::DeviceId;
 use serde_json::Value;
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 over_every_store! {
@@ -25,7 +25,7 @@ const SECRET: &str = "secret";
 /// Holds one short message.
 const ONE_MESSAGE: &str = "200B";
 
-/// A new cluster takes these commands once its servers know each other.
+/// Repeats a command that meets an election.
 #[track_caller]
 fn admin(cluster: &Cluster, words: &[&str]) -> String {
     wait_until(SOON, "the command is carried out", || {
@@ -227,4 +227,51 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     alice.send("alice", &[&long]);
     admin(&cluster, &["quota", "set", "none", "--user", "alice"]);
     alice.send("alice", &[&long]);
+}
+
+/// The files below a directory that contain this text.
+fn files_with(dir: &Path, text: &str) -> String {
+    texts(&std::process::Command::new("grep").args(["-rlsF", text]).arg(dir).output().unwrap()).0
+}
+
+#[test]
+fn a_scrub_leaves_deleted_text_in_no_file() {
+    // Nothing repeats in it, so compression leaves it as it is.
+    const KEY: &str = "Zq8Xv3Jw7Kp2Ym9Rt";
+    let mut cluster = Cluster::start(1);
+    cluster.leader();
+    admin(&cluster, &["retention"]);
+    let (alice, data) = (cluster.person("alice"), cluster.node(1).data.clone());
+    // Long messages lie in files of their own, here with much that stays.
+    let long = alice.send("alice", &[&format!("<<{KEY}>> {}", "x".repeat(1500))]);
+    alice.send("alice", &[&"hello ".repeat(2000)]);
+    admin(&cluster, &["retention", "scrub"]);
+    cluster.kill(1);
+    cluster.up(1);
+    let short = alice.send("alice", &[KEY]);
+    for said in [long, short] {
+        change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    }
+    let before = files_with(&data, KEY);
+    assert!([".wal", ".jnl", "blobs"].iter().all(|kind| before.contains(kind)), "{before}");
+    admin(&cluster, &["retention", "scrub"]);
+    wait_until(SOON, "no file has the text", || files_with(&data, KEY).is_empty().then_some(()));
+    cluster.kill(1);
+    assert!(ends(&cluster.node(1).check(&["--dump"]), 0).contains("hello"));
+}
+
+#[test]
+fn a_leader_without_history_counts_and_cuts_that_of_the_others() {
+    let mut cluster = Cluster::of(3);
+    cluster.node(1).option("--capacity", "0");
+    cluster.start_all();
+    cluster.healthy();
+    admin(&cluster, &["status", "--wait", "settled"]);
+    admin(&cluster, &["leader", "transfer", "1"]);
+    let alice = cluster.person("alice");
+    let said = alice.send("alice", &["a secret", "another secret", "hello"]);
+    change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    keep_one(&cluster);
+    assert_eq!(shown(&cluster, "retention")["cluster"]["bytes"], 105);
+    wait_for_removal(&cluster, 2);
 }

@@ -3,15 +3,17 @@
 use super::args::AdminArgs;
 use super::room_args::user;
 use super::rooms::{print_json, print_table};
-use super::{fetch, post_order, read, report};
+use super::{fetch, fetch_within, post_order, read, report};
 use crate::chat::name::{RoomName, UserName};
 use crate::cli::outcome::Outcome;
 use crate::config::units;
+use crate::limits;
 use crate::report::space::{age, size};
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::{Value, json};
 
 const RETENTION: &str = "/v1/retention";
+const SCRUB: &str = "/v1/retention/scrub";
 const QUOTAS: &str = "/v1/quotas";
 
 #[derive(Clone, Debug, Args)]
@@ -43,6 +45,11 @@ enum RetentionCommand {
         /// Confirm that existing messages beyond the limit are removed
         #[arg(long)]
         yes: bool,
+        #[command(flatten)]
+        admin: AdminArgs,
+    },
+    /// Rewrite one server's files without deleted and removed text now, instead of within a day
+    Scrub {
         #[command(flatten)]
         admin: AdminArgs,
     },
@@ -103,13 +110,22 @@ fn parse_size(text: &str) -> Result<Value, &'static str> {
 }
 
 pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
-    let Some(RetentionCommand::Set { room, age, size, yes, admin }) = &args.command else {
-        let only = args.room.as_ref().map(RoomName::as_str);
-        return show(RETENTION, only, &args.list, room_table).await;
-    };
-    let room = room.as_ref().map(RoomName::as_str);
-    let wanted = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
-    report(post_order(RETENTION, admin, &wanted).await?)
+    match &args.command {
+        None => {
+            let only = args.room.as_ref().map(RoomName::as_str);
+            show(RETENTION, only, &args.list, room_table).await
+        }
+        Some(RetentionCommand::Set { room, age, size, yes, admin }) => {
+            let room = room.as_ref().map(RoomName::as_str);
+            let wanted = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
+            report(post_order(RETENTION, admin, &wanted).await?)
+        }
+        Some(RetentionCommand::Scrub { admin }) => {
+            // It reads as much as a backup does.
+            let done = fetch_within(SCRUB, admin, Some(&json!({})), limits::BACKUP_TIME).await;
+            report(done.map_or_else(|failed| failed, |document| read(&document)))
+        }
+    }
 }
 
 pub(crate) async fn quota(args: &QuotaArgs) -> Outcome {

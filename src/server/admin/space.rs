@@ -222,16 +222,41 @@ async fn check_harmless(
         return Err(AdminError::unavailable("the messages are still being counted: try again"));
     }
     let limits = limits.with(room, retention);
-    let plan = Planner::default().plan(&*ctx.store, limits, ctx.node.now_ms()).await;
+    let plan = Planner::default().plan(&ctx.history, limits, ctx.node.now_ms()).await;
     let plan = plan.map_err(|error| AdminError::unavailable(error.to_string()))?;
     let count = match plan.messages {
+        0 if plan.is_partial => {
+            return Err(AdminError::unavailable(
+                "a part of the history cannot be read now, so it is unknown what this would \
+                 remove: try again, or add --yes",
+            ));
+        }
+        count if plan.is_full() || plan.is_partial => format!("{count} messages or more"),
         0 => return Ok(()),
         1 => "1 message".to_owned(),
-        count if plan.is_full() => format!("{count} messages or more"),
         count => format!("{count} messages"),
     };
     let text = format!("this would remove {count} now, for good: add --yes to do so");
     Err(AdminError::refused(text))
+}
+
+pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -> Response {
+    let ctx = match current_node(&state).await {
+        Ok(ctx) => ctx,
+        Err(answer) => return answer,
+    };
+    let node_id = ctx.setup.node_id;
+    let done = match ctx.stop.run_until_cancelled(space::scrub(&ctx)).await {
+        None => Err(AdminError::unavailable("the server stops")),
+        Some(Err(error)) => Err(AdminError::unavailable(error.to_string())),
+        Some(Ok(())) if ctx.store.disk().is_none() => Ok(format!(
+            "server {node_id} has no removed text in its documents; the database's files may"
+        )),
+        Some(Ok(())) => {
+            Ok(format!("server {node_id} has rewritten its files without removed text"))
+        }
+    };
+    operator.ran("retention scrub", respond(done))
 }
 
 pub(super) async fn set_quota(

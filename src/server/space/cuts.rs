@@ -1,14 +1,16 @@
 //! Finds the messages that are beyond a limit, the oldest of all conversations first.
 
-use super::{ROWS_PER_COMMAND, read};
+use super::ROWS_PER_COMMAND;
+use super::pages::{Pages, read};
 use crate::chat::ids::{ConversationId, DeviceId};
 use crate::chat::message::{KIND_NOTE, Run};
+use crate::chat::shards::{Slots, range_of, slot_of};
 use crate::chat::space::{
     Adjustment, DeviceAdjustment, HistoryAdjustment, HistorySpace, LastRemoved, Retention,
     counted_bytes,
 };
 use crate::chat::state::State;
-use crate::store::{Store, StoreError};
+use crate::server::history::HistoryError;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Messages that one command removes at most, so that a long history shrinks while it is read.
@@ -25,8 +27,8 @@ const SIZE_SLACK: u64 = 20;
 pub(in crate::server) struct Limits {
     version: u64,
     retention: Retention,
-    bytes: u64,
-    histories: Vec<(ConversationId, u64, HistorySpace)>,
+    pub(super) bytes: u64,
+    pub(super) histories: Vec<(ConversationId, u64, HistorySpace)>,
 }
 
 impl Limits {
@@ -37,15 +39,10 @@ impl Limits {
         Self { version: space.version, retention: space.retention, bytes: space.bytes, histories }
     }
 
-    /// Leaves out the sizes while the counts include deleted messages: a cut would remove other
-    /// messages in their place.
-    pub(super) fn between_counts(state: &State) -> Self {
-        let mut limits = Self::of(state);
-        if state.meta().space.deletions > 0 {
-            limits.retention.max_bytes = 0;
-            limits.histories.iter_mut().for_each(|(.., own)| own.retention.max_bytes = 0);
-        }
-        limits
+    /// Leaves out the sizes, for the time in which the counts are too high.
+    pub(super) fn keep_only_ages(&mut self) {
+        self.retention.max_bytes = 0;
+        self.histories.iter_mut().for_each(|(.., own)| own.retention.max_bytes = 0);
     }
 
     /// The limits as they would be with this retention of a room, or of the cluster.
@@ -95,6 +92,34 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
     })
 }
 
+/// Reads for one plan. A slot that cannot be read is tried only once, since that takes long.
+struct Reader<'a> {
+    history: &'a dyn Pages,
+    unreachable: Slots,
+}
+
+impl Reader<'_> {
+    /// Empty if the first of these messages cannot be read now.
+    async fn read(
+        &mut self,
+        id: ConversationId,
+        (from, to): (u64, u64),
+        max_bytes: usize,
+    ) -> Result<Vec<Run>, HistoryError> {
+        let slot = slot_of(id, from);
+        if !self.unreachable.contains(slot) {
+            match read(self.history, id, (from, to.min(range_of(from).1)), max_bytes).await {
+                Ok(runs) if runs.first().is_some_and(|run| run.first_seq == from) => {
+                    return Ok(runs);
+                }
+                Ok(_) | Err(HistoryError::NoHolder) => self.unreachable.set(slot, true),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
 /// A conversation that has a limit.
 struct Candidate {
     /// Seqs of the first message that is kept so far, and of the last one.
@@ -123,14 +148,14 @@ impl Candidate {
         }
     }
 
-    /// The message at `next`; `None` if there is none, or the store does not have it yet.
+    /// The message at `next`; `None` if there is none, or it cannot be read now.
     async fn first(
         &mut self,
-        store: &dyn Store,
+        reader: &mut Reader<'_>,
         id: ConversationId,
-    ) -> Result<Option<Message>, StoreError> {
+    ) -> Result<Option<Message>, HistoryError> {
         if self.page.is_empty() && self.next <= self.last {
-            let runs = read(store, id, (self.next, self.last), PAGE_BYTES).await?;
+            let runs = reader.read(id, (self.next, self.last), PAGE_BYTES).await?;
             self.page.extend(runs.iter().flat_map(messages));
         }
         Ok(self.page.front().copied())
@@ -141,6 +166,10 @@ impl Candidate {
 #[derive(Default)]
 pub(in crate::server) struct Plan {
     pub messages: u64,
+    /// Some messages could not be read, and may be beyond a limit, too.
+    pub is_partial: bool,
+    /// If a size removes messages: the conversations that are cut, each with its last seq.
+    pub(super) by_size: BTreeMap<ConversationId, u64>,
     version: u64,
     histories: BTreeMap<ConversationId, HistoryAdjustment>,
     devices: BTreeMap<DeviceId, DeviceAdjustment>,
@@ -186,20 +215,21 @@ pub(in crate::server) struct Planner {
 
 impl Planner {
     /// # Errors
-    /// The store cannot be read.
+    /// This server's store cannot be read.
     pub(in crate::server) async fn plan(
         &mut self,
-        store: &dyn Store,
+        history: &dyn Pages,
         limits: Limits,
         now_ms: u64,
-    ) -> Result<Plan, StoreError> {
+    ) -> Result<Plan, HistoryError> {
+        let mut reader = Reader { history, unreachable: Slots::NONE };
         let mut of_all = excess(limits.bytes, limits.retention.max_bytes);
         let (mut candidates, mut by_time) = (BTreeMap::new(), BTreeSet::new());
         for (id, last, own) in limits.histories {
             let one = Candidate::new(last, own, limits.retention, now_ms);
             let is_large = of_all > 0 || one.excess > 0;
             if (is_large || one.overdue_ms > 0)
-                && let Some(at_ms) = self.time_of(store, id, one.next).await?
+                && let Some(at_ms) = self.time_of(&mut reader, id, one.next).await?
                 && (is_large || at_ms < one.overdue_ms)
             {
                 by_time.insert((at_ms, id));
@@ -207,37 +237,44 @@ impl Planner {
             }
         }
         let mut plan = Plan { version: limits.version, ..Plan::default() };
+        let mut has_sizes = false;
         // What goes by age or by a room's size counts for the cluster's size, so it goes first.
         for is_for_all in [false, true] {
             let mut queue = std::mem::take(&mut by_time);
             while let Some((at_ms, id)) = queue.pop_first().filter(|_| !plan.is_full()) {
                 let Some(one) = candidates.get_mut(&id) else { continue };
-                if at_ms >= one.expired_ms && one.excess == 0 && !(is_for_all && of_all > 0) {
+                // Messages that cannot be read may be the oldest of all.
+                let is_oldest = is_for_all && of_all > 0 && reader.unreachable.is_empty();
+                let is_young = at_ms >= one.expired_ms;
+                if is_young && one.excess == 0 && !is_oldest {
                     by_time.insert((at_ms, id));
                     continue;
                 }
-                let Some(message) = one.first(store, id).await? else { continue };
+                let Some(message) = one.first(&mut reader, id).await? else { continue };
                 plan.add(message);
+                has_sizes |= is_young;
                 one.page.pop_front();
                 one.next = message.place.seq + 1;
                 one.excess = one.excess.saturating_sub(message.bytes);
                 of_all = of_all.saturating_sub(message.bytes);
-                queue.extend(one.first(store, id).await?.map(|next| (next.place.at_ms, id)));
+                queue.extend(one.first(&mut reader, id).await?.map(|next| (next.place.at_ms, id)));
             }
         }
-        Ok(plan)
+        let cut = candidates.iter().filter(|(id, _)| has_sizes && plan.histories.contains_key(id));
+        let by_size = cut.map(|(id, one)| (*id, one.last)).collect();
+        Ok(Plan { by_size, is_partial: !reader.unreachable.is_empty(), ..plan })
     }
 
     async fn time_of(
         &mut self,
-        store: &dyn Store,
+        reader: &mut Reader<'_>,
         id: ConversationId,
         seq: u64,
-    ) -> Result<Option<u64>, StoreError> {
+    ) -> Result<Option<u64>, HistoryError> {
         if let Some((_, at_ms)) = self.oldest.get(&id).filter(|(known, _)| *known == seq) {
             return Ok(Some(*at_ms));
         }
-        let at_ms = read(store, id, (seq, seq), 1).await?.first().map(|run| run.at_ms);
+        let at_ms = reader.read(id, (seq, seq), 1).await?.first().map(|run| run.at_ms);
         self.oldest.extend(at_ms.map(|at_ms| (id, (seq, at_ms))));
         Ok(at_ms)
     }

@@ -3,22 +3,22 @@
 
 mod cuts;
 mod leader;
+mod pages;
 mod recount;
 mod removal;
+mod scrub;
+mod sizes;
 #[cfg(test)]
 mod tests;
 
 pub(super) use cuts::{Limits, Planner};
+pub(super) use scrub::scrub;
 
 use super::context::ServerContext;
-use crate::chat::ids::ConversationId;
-use crate::chat::message::Run;
 use crate::chat::space::Retention;
 use crate::chat::state::{ADMIN_FORMAT, State};
 use crate::clock::now_ms;
-use crate::store::{Store, StoreError};
 use crate::wire::space_status::SpaceStatus;
-use crate::wire::{client, stored};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -34,6 +34,7 @@ pub(super) async fn run(ctx: Arc<ServerContext>) {
         biased;
         () = ctx.stop.cancelled() => return,
         () = leader::run(&ctx) => return,
+        () = scrub::daily(&ctx) => return,
         error = removal::run(&ctx) => error,
     };
     ctx.node.stop_for_store(error);
@@ -69,20 +70,4 @@ fn status_of(state: &State) -> SpaceStatus {
         status.users_near_quota = near.count() as u64;
     }
     status
-}
-
-/// The first messages of `from..=to`, about `max_bytes` of them.
-async fn read(
-    store: &dyn Store,
-    id: ConversationId,
-    (from, to): (u64, u64),
-    max_bytes: usize,
-) -> Result<Vec<Run>, StoreError> {
-    let mut all = Vec::new();
-    for (_, value) in store.history(id, from, to, max_bytes).await? {
-        let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
-        let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-        all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
-    }
-    Ok(all)
 }

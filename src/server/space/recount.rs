@@ -1,14 +1,16 @@
-//! Counts the bytes of all messages in the store. Apply does not know the sizes of deleted
-//! messages, nor of those from before the upgrade.
+//! Counts the bytes of all messages in the cluster. Apply does not know the sizes of deleted or
+//! lost messages, nor of those from before the upgrade.
 
-use super::{ROWS_PER_COMMAND, read};
+use super::ROWS_PER_COMMAND;
+use super::pages::{Pages, visit};
+use super::sizes::Sizes;
 use crate::chat::ids::{ConversationId, DeviceId};
+use crate::chat::message::Run;
 use crate::chat::space::{
-    Adjustment, ClusterSpace, DeviceAdjustment, HistoryAdjustment, HistorySpace, counted_bytes,
+    Adjustment, ClusterSpace, DeviceAdjustment, HistoryAdjustment, HistorySpace,
 };
 use crate::chat::state::State;
-use crate::limits;
-use crate::store::{Store, StoreError};
+use crate::server::history::HistoryError;
 use std::collections::BTreeMap;
 
 /// The counts of a state.
@@ -27,7 +29,7 @@ impl Counts {
             .then(|| Self::of(state))
     }
 
-    fn of(state: &State) -> Self {
+    pub(super) fn of(state: &State) -> Self {
         let devices = state.device_bytes().map(|(id, bytes)| (id, -bytes.cast_signed())).collect();
         Self { cluster: state.meta().space, histories: state.histories().collect(), devices }
     }
@@ -35,25 +37,23 @@ impl Counts {
     /// The commands that correct the counts, in order. The store must have the state's messages.
     ///
     /// # Errors
-    /// The store cannot be read.
+    /// A part of the history cannot be read: nothing is corrected then.
     pub(super) async fn corrections(
         mut self,
-        store: &dyn Store,
-    ) -> Result<Vec<Adjustment>, StoreError> {
-        let mut histories = Vec::new();
+        history: &dyn Pages,
+    ) -> Result<(Vec<Adjustment>, Sizes), HistoryError> {
+        let (mut histories, mut sizes) = (Vec::new(), Sizes::default());
         for (conversation, last, own) in self.histories {
-            let (mut next, mut bytes) = (own.removed_upto + 1, -own.bytes.cast_signed());
-            while next <= last {
-                let runs = read(store, conversation, (next, last), limits::PAGE_BYTES).await?;
-                next = runs.last().map_or(last, |run| run.last_seq()) + 1;
-                for run in runs {
-                    let size = run.bodies.iter().map(counted_bytes).sum::<u64>().cast_signed();
-                    bytes += size;
-                    if run.group == 0 {
-                        self.devices.entry(run.device).and_modify(|sum| *sum += size);
-                    }
+            let size = sizes.0.entry(conversation).or_default();
+            let add = |run: &Run| {
+                let before = size.bytes;
+                size.add(run);
+                if let Some(sum) = self.devices.get_mut(&run.device).filter(|_| run.group == 0) {
+                    *sum += (size.bytes - before).cast_signed();
                 }
-            }
+            };
+            visit(history, conversation, (own.removed_upto + 1, last), add).await?;
+            let bytes = size.bytes.cast_signed() - own.bytes.cast_signed();
             if bytes != 0 {
                 histories.push(HistoryAdjustment { conversation, bytes, ..Default::default() });
             }
@@ -71,6 +71,6 @@ impl Counts {
             devices: devices.next().unwrap_or_default().to_vec(),
             recounted: (n + 1 == count).then_some(self.cluster.deletions),
         });
-        Ok(commands.collect())
+        Ok((commands.collect(), sizes))
     }
 }

@@ -1,7 +1,9 @@
 //! Limits, cuts and counts, with a state and a store in memory.
 
+use super::pages::{Pages, read};
 use super::recount::Counts;
-use super::{Limits, Planner, read};
+use super::sizes::Sizes;
+use super::{Limits, Planner};
 use crate::chat::command::{ChangeRoom, Command, Register, Requester, RoomAction, Send, Target};
 use crate::chat::ids::{ChangeId, ConversationId, LoginId, MessageId};
 use crate::chat::message::{Body, KIND_TEXT};
@@ -10,10 +12,13 @@ use crate::chat::scripts::{CLUSTER, device, seeds, user};
 use crate::chat::space::{Retention, SpaceCommand, UNLIMITED, counted_bytes};
 use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, State};
 use crate::chat::write::RoomRole;
+use crate::server::history::HistoryError;
 use crate::store::memory::Memory;
 use crate::store::record::{Checkpoint, LogId};
 use crate::store::{Removals, Store, Sweeper};
 use crate::wire::{log, stored};
+use async_trait::async_trait;
+use bytes::Bytes;
 use futures::FutureExt as _;
 use rand::Rng;
 
@@ -29,11 +34,28 @@ struct World {
     state: State,
     store: Memory,
     index: u64,
+    unreachable: Option<ConversationId>,
+}
+
+#[async_trait]
+impl Pages for World {
+    async fn values(
+        &self,
+        id: ConversationId,
+        (from, to): (u64, u64),
+        max_bytes: usize,
+    ) -> Result<Vec<(u64, Bytes)>, HistoryError> {
+        if self.unreachable == Some(id) {
+            return Err(HistoryError::NoHolder);
+        }
+        Ok(self.store.history(id, from, to, max_bytes).await?)
+    }
 }
 
 impl World {
     fn new(format: u32) -> Self {
-        let mut world = Self { state: State::default(), store: Memory::new(1), index: 1000 };
+        let mut world =
+            Self { state: State::default(), store: Memory::new(1), index: 1000, unreachable: None };
         world.apply(Command::InitCluster { cluster: CLUSTER, name: "west".into() });
         world.apply(Command::SetFormat(format));
         let mut actions = Vec::new();
@@ -87,17 +109,26 @@ impl World {
     }
 
     fn plan(&self) -> Command {
-        let (limits, now_ms) = (Limits::of(&self.state), self.index * 1000);
-        let plan = block_on(Planner::default().plan(&self.store, limits, now_ms)).unwrap();
+        self.plan_for(Limits::of(&self.state))
+    }
+
+    fn plan_for(&self, limits: Limits) -> Command {
+        let plan = block_on(Planner::default().plan(self, limits, self.index * 1000)).unwrap();
         Command::Space(SpaceCommand::Adjust(plan.into_adjustment()))
+    }
+
+    fn recount(&mut self, counts: Counts) -> Sizes {
+        let (corrections, sizes) = block_on(counts.corrections(self)).unwrap();
+        for adjustment in corrections {
+            self.apply(Command::Space(SpaceCommand::Adjust(adjustment)));
+        }
+        sizes
     }
 
     /// What the leader and the store do. The cut arrives twice.
     fn round(&mut self) {
         if let Some(counts) = Counts::if_stale(&self.state) {
-            for adjustment in block_on(counts.corrections(&self.store)).unwrap() {
-                self.apply(Command::Space(SpaceCommand::Adjust(adjustment)));
-            }
+            self.recount(counts);
         }
         let cut = self.plan();
         self.apply(cut.clone());
@@ -107,7 +138,7 @@ impl World {
 
     /// All bodies that the store has from a seq on.
     fn stored(&self, id: ConversationId, from: u64) -> Vec<Body> {
-        let runs = block_on(read(&self.store, id, (from, u64::MAX), usize::MAX)).unwrap();
+        let runs = block_on(read(self, id, (from, u64::MAX), usize::MAX)).unwrap();
         runs.into_iter().flat_map(|run| run.bodies).collect()
     }
 
@@ -222,17 +253,39 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
 }
 
 #[test]
-fn no_message_is_removed_in_place_of_a_deleted_one() {
-    let mut world = World::new(ADMIN_FORMAT);
-    world.limit(Some(ROOM), 0, 5000);
-    world.send(ROOM, vec![Body::text("keep this"), Body::text("x".repeat(10_000))]);
-    let planned = |world: &World| {
-        let limits = Limits::between_counts(&world.state);
-        block_on(Planner::default().plan(&world.store, limits, world.index * 1000))
-            .unwrap()
-            .messages
-    };
-    assert!(planned(&world) > 0);
-    assert_eq!(world.send(ROOM, vec![Body::deletion(message(2))]), []);
-    assert_eq!(planned(&world), 0);
+fn no_message_is_removed_in_place_of_one_that_was_deleted_during_a_count() {
+    for (max_bytes, removed) in [(9500, 0), (5500, 4)] {
+        let mut world = World::new(ADMIN_FORMAT);
+        let long = "x".repeat(10_000);
+        world.send(DIRECT, texts(8));
+        world.send(DIRECT, vec![Body::text(long.clone())]);
+        world.send(DIRECT, vec![Body::edit(long, message(9))]);
+        world.limit(None, 0, max_bytes);
+        let mut sizes = world.recount(Counts::of(&world.state));
+        assert_eq!(world.send(DIRECT, vec![Body::deletion(message(9))]), []);
+        world.send(DIRECT, texts(1));
+        let mut limits = Limits::of(&world.state);
+        block_on(sizes.lower(&world, &mut limits)).unwrap();
+        world.apply(world.plan_for(limits));
+        assert_eq!(world.state.removed_upto(DIRECT), removed);
+    }
+}
+
+#[test]
+fn an_unreachable_conversation_holds_up_only_counts_and_the_size_of_the_cluster() {
+    for (max_age_s, of_cluster, of_room, left) in
+        [(10, 0, 0, [0, 5]), (0, 0, 2500, [2, 5]), (0, 8000, 0, [5, 5])]
+    {
+        let mut world = World::new(ADMIN_FORMAT);
+        world.send(DIRECT, texts(5));
+        world.send(ROOM, texts(5));
+        world.index += 100;
+        world.limit(None, max_age_s, of_cluster);
+        world.limit(Some(ROOM), 0, of_room);
+        world.unreachable = Some(DIRECT);
+        assert!(block_on(Counts::of(&world.state).corrections(&world)).is_err());
+        world.round();
+        world.unreachable = None;
+        assert_eq!(world.texts(), left);
+    }
 }
