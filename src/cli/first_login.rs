@@ -6,7 +6,7 @@ use super::args::ConnectArgs;
 use super::chat::print_line;
 use super::connect::{ask, ask_line, ask_password, confirm, password_command};
 use super::outcome::{Failure, Kind};
-use crate::chat::name::FullName;
+use crate::chat::name::{FullName, UserName};
 use crate::chat::refusal::Refusal;
 use crate::client::device::Device;
 use crate::client::{ClientConfig, ClientError};
@@ -59,7 +59,7 @@ pub(super) async fn ask_name() -> Result<String, Failure> {
     Err(Failure::usage("no user name: give one with --user NAME"))
 }
 
-/// Gets the password and logs in. Whoever is not known may register.
+/// Gets the password and logs in. An unknown user may register.
 ///
 /// # Errors
 /// The user gives up, or the servers refuse for good.
@@ -81,6 +81,7 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
                 }
             }
             Refusal::NameTaken => {
+                check_reserved(&name)?;
                 print_line(&format!("{name} is registered already, with another password"));
                 config.account.register = false;
             }
@@ -99,6 +100,15 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
         config.account.password = None;
     }
     Err(Failure::text(Kind::Auth, "wrong name or password"))
+}
+
+/// Explains the refusal of a name that the servers call taken though nobody has it.
+pub(super) fn check_reserved(name: &str) -> Result<(), Failure> {
+    if UserName::fold(name).is_ok_and(|name| name.is_reserved()) {
+        let text = format!("the name {name} is reserved: choose another one");
+        return Err(Failure::text(Kind::Auth, text));
+    }
+    Ok(())
 }
 
 /// The servers do not say whether a name exists, so the user says whether it is new.

@@ -74,6 +74,7 @@ impl Talk {
                 }
                 Err(ClientError::Refused(Refusal::NameTaken)) => {
                     let name = &config.account.name;
+                    super::first_login::check_reserved(name)?;
                     let text = format!(
                         "the name {name} is taken: it is registered already, with another password"
                     );
@@ -387,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_read_cannot_act_on_their_terminal() {
+    fn text_output_cannot_control_the_terminal() {
         let mut out = Vec::new();
         print_line(&mut out, 0, &message(Some("a\n\u{1b}[31m\u{9b}2J"))).unwrap();
         let out = String::from_utf8(out).unwrap();

@@ -179,3 +179,22 @@ fn a_linked_cluster_follows_a_rename_and_a_deletion() {
     wait_until(SOON, "east has the deletion", || knows("deleted-1@west"));
     assert_eq!(exported(&east, "bob"), ["welcome"]);
 }
+
+#[test]
+fn a_new_cluster_takes_commands_at_once_and_calls_a_reserved_name_so() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    cluster.done(&["quota", "set", "1MB"]);
+    let refused = ends(&cluster.person("nickserv").run(&["--send", "nickserv"], &[]), 77);
+    assert!(refused.contains("nickserv is reserved"), "{refused}");
+}
+
+#[test]
+fn a_server_without_user_commands_is_called_too_old() {
+    let Some(first) = crate::released::releases().into_iter().next() else { return };
+    let mut cluster = Cluster::of(1);
+    cluster.node(1).runs_on(&first.join("rustchat"));
+    cluster.start_all();
+    cluster.leader();
+    assert!(cluster.fails(USAGE, &["user", "list"]).contains("Upgrade that server"));
+}

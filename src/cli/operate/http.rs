@@ -109,7 +109,14 @@ pub(super) async fn ask_within(
     let reply = send(at, path, body, limit).await?;
     let (status, answer) = (reply.status, reply.bytes().await?);
     serde_json::from_slice(&answer).map_err(|_| {
-        let text = format!("{status}: {}", String::from_utf8_lossy(&answer).trim());
+        let text = match status {
+            StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => format!(
+                "it does not know it ({status}). Upgrade that server to version {}; `rustchat \
+                 status` shows which one it runs",
+                env!("CARGO_PKG_VERSION")
+            ),
+            _ => format!("{status}: {}", String::from_utf8_lossy(&answer).trim()),
+        };
         // A client error means that this server did not understand the command, or that this is no
         // admin port.
         if status.is_client_error() { Error::Refused(text) } else { Error::After(text) }

@@ -3,7 +3,7 @@
 use super::reply::{AdminError, answer};
 use super::state::AdminState;
 use crate::chat::command::Command;
-use crate::chat::state::State as Chat;
+use crate::chat::state::{FORMAT, State as Chat};
 use crate::server::context::ServerContext;
 use crate::wire::log;
 use axum::http::StatusCode;
@@ -17,6 +17,8 @@ const RESUBMIT: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Deadline for the whole request.
 const TIMEOUT: Duration = Duration::from_secs(10);
+/// Time for servers that start together to connect.
+const CONNECT_TIME: Duration = Duration::from_secs(3);
 /// How often the state is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -27,9 +29,19 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(super) async fn current_node(state: &AdminState) -> Result<Arc<ServerContext>, Response> {
     let not_now = |text| answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
     let ctx = state.node().ok_or_else(|| not_now("this server is not ready yet"))?;
-    match ctx.node.read_barrier().await {
-        Ok(_) => Ok(ctx),
-        Err(_) => Err(not_now("no majority answered in time")),
+    ctx.node.read_barrier().await.map_err(|_| not_now("no majority answered in time"))?;
+    wait_for_format(&ctx).await;
+    Ok(ctx)
+}
+
+/// A new or just upgraded cluster raises its format in a moment, and many commands need it.
+async fn wait_for_format(ctx: &ServerContext) {
+    let end = Instant::now() + TIMEOUT;
+    while ctx.setup.state.read(|r| r.state.meta().format) < FORMAT
+        && (ctx.node.all_know_format() || ctx.started.elapsed() < CONNECT_TIME)
+        && Instant::now() < end
+    {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -218,3 +218,19 @@ fn another_user_of_the_machine_is_no_administrator() {
     assert!(cluster.done(&["registration"]).starts_with("open: "));
     assert_has(&trail(&cluster, "refused"), Some("user 54321"), "local", "POST /v1/registration");
 }
+
+#[test]
+fn an_operator_drains_a_server_from_the_dashboard() {
+    let cluster = Cluster::start(3);
+    let alice = operator(&cluster, "alice");
+    let dash = command(&cluster, &alice, "dash --admin");
+    let mut screen = Terminal::run(alice.home(), dash.get_args());
+    screen.wait_for(SOON, " OK");
+    screen.keys("D");
+    screen.wait_for(SOON, "Quorum then");
+    screen.keys("n1\r");
+    wait_until(SOON, "the command is recorded", || {
+        let is_it = |r: &Value| r["user"] == "alice" && r["text"].to_string().contains("`drain 1`");
+        trail(&cluster, "admin").iter().any(is_it).then_some(())
+    });
+}
