@@ -28,6 +28,7 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     let mut history = LeaderHistory::default();
     let mut members = Vec::new();
     loop {
+        let change = next_change(&ctx);
         ctx.conditions.update_room(&ctx);
         let mut now = statement(&ctx);
         follow(&ctx, &mut history, &mut now);
@@ -42,13 +43,23 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
             changed
         });
         tokio::time::sleep(MIN_INTERVAL).await;
-        match ctx.raft() {
-            None => tokio::time::sleep(MAX_AGE).await,
-            Some(raft) => {
-                let mut metrics = raft.server_metrics();
-                // An error means that openraft has ended: nothing changes any more.
-                drop(tokio::time::timeout(MAX_AGE, metrics.changed()).await);
-            }
+        drop(tokio::time::timeout(MAX_AGE, change).await);
+    }
+}
+
+/// Completes once something that the status shows has changed since this call.
+fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
+    let mut metrics = ctx.raft().map(|raft| raft.metrics());
+    let peers = ctx.mesh().map(|mesh| mesh.peers());
+    // openraft clones a receiver that nobody reads, so this one begins with an unseen value.
+    if let Some(metrics) = &mut metrics {
+        drop(metrics.borrow_and_update());
+    }
+    async move {
+        tokio::select! {
+            Some(()) = async { metrics?.changed().await.ok() } => {}
+            Some(()) = async { peers?.changed().await.ok() } => {}
+            () = ctx.status_changed.notified() => {}
         }
     }
 }
@@ -150,8 +161,8 @@ fn running(
     }
     for peer in &mut status.peers {
         let matched = metrics.replication.as_ref().and_then(|all| {
-            let of_seat = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.seat)?;
-            of_seat.1.map(|id| id.index)
+            let newest = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.seat)?;
+            newest.1.map(|id| id.index)
         });
         peer.matched = matched;
     }
