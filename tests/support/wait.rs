@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-/// Interval between two checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// Minimum pause between two checks of a condition.
+const MIN_PAUSE: Duration = Duration::from_millis(25);
+/// Maximum pause between them.
+const MAX_PAUSE: Duration = Duration::from_millis(250);
 /// Interval between two checks that nothing has happened. A check may start a few processes.
 const WATCH: Duration = Duration::from_millis(250);
 
@@ -16,11 +18,14 @@ const SLOWDOWN: u32 = 3;
 pub fn wait_until<T>(deadline: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     let (start, deadline) = (Instant::now(), deadline * SLOWDOWN);
     loop {
+        let check = Instant::now();
         if let Some(found) = look() {
             return found;
         }
         assert!(start.elapsed() < deadline, "not within {deadline:?}: {what}");
-        std::thread::park_timeout(POLL_INTERVAL);
+        // A check that starts a process takes the processor from those that it waits for.
+        let pause = (check.elapsed() * 4).min(start.elapsed() / 2);
+        std::thread::park_timeout(pause.clamp(MIN_PAUSE, MAX_PAUSE));
     }
 }
 

@@ -21,6 +21,8 @@ const BACK: Duration = Duration::from_secs(30);
 const FLOW: Duration = Duration::from_secs(30);
 /// Lines that alice sends with one command.
 const LINES: usize = 10;
+/// Her pause between two commands: far less than a server needs to notice a fault.
+const PAUSE: Duration = Duration::from_millis(100);
 
 /// All messages to a user in a database, by sequence number.
 pub fn messages(uri: &str, to: &str) -> Vec<(i64, String)> {
@@ -191,6 +193,7 @@ impl Chat {
                     (1..=LINES).map(|n| format!("line {}", sent.len() + n)).collect();
                 let lines: Vec<_> = lines.iter().map(String::as_str).collect();
                 sent.extend(alice.send("bob", &lines));
+                std::thread::park_timeout(PAUSE);
             }
             sent
         });
