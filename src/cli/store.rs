@@ -62,6 +62,9 @@ fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
     writeln!(out, "conversations  {}", report.conversations)?;
     writeln!(out, "rooms          {}", report.rooms)?;
     writeln!(out, "messages       {}", report.messages)?;
+    if let Some(part) = report.part() {
+        writeln!(out, "history        {part}")?;
+    }
     let hash = match report.replay {
         Some(Replay::Whole) => "matches the log, entry by entry",
         _ => "matches the last entry; older entries of the log are purged",

@@ -84,9 +84,10 @@ impl Peer {
             return Err(unreachable("not connected"));
         }
         mesh.call(self.node_id, kind, payload, deadline).await.map_err(|error| match error {
-            CallError::NotConnected | CallError::Full | CallError::TooLong => {
-                unreachable(&error.to_string())
-            }
+            CallError::NotConnected
+            | CallError::Full
+            | CallError::TooLong
+            | CallError::Declined => unreachable(&error.to_string()),
             CallError::Lost => RPCError::Network(NetworkError::new(&error)),
             CallError::Timeout => RPCError::Timeout(Timeout {
                 action,

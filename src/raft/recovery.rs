@@ -56,7 +56,7 @@ pub(crate) fn membership<'a>(
     Membership::decode(checkpoint.membership.clone()).map_err(|why| corrupt("the membership", why))
 }
 
-/// Makes the node the only voter of its cluster, in a new generation, which `item` announces to the
+/// Makes the node the only voter of its cluster, in a new generation, which `items` announce to the
 /// state machine at `at_ms`. Call it on one node only, before the cluster starts again.
 ///
 /// The log is kept, including entries that may never have been committed. The other members stay as
@@ -67,31 +67,58 @@ pub(crate) fn membership<'a>(
 pub(crate) async fn recover(
     store: &dyn Store,
     generation: u64,
-    item: Bytes,
+    items: Vec<Bytes>,
     at_ms: u64,
 ) -> Result<Recovered, RecoveryError> {
     let identity = store.identity();
-    let LogBounds { purged, last } = store.bounds();
+    let last = store.bounds().last;
     let refused = |text: &str| RecoveryError::Refused(text.to_owned());
     let last =
         last.ok_or_else(|| refused("the log is empty: this server has no data to recover"))?;
     let checkpoint = store.checkpoint();
-    let entries = store.read(purged.map_or(0, |id| id.index + 1), last.index + 1).await?;
-    let old = membership(entries.iter(), &checkpoint)?;
+    let old = stored_membership(store).await?;
     if !old.members.iter().any(|member| member.raft_id == identity.raft_id) {
-        return Err(refused("this server is no member of the cluster"));
+        return Err(refused("this server is not a member of the cluster"));
     }
     let committed = store.committed().max(checkpoint.applied).map_or(0, |id| id.index + 1);
     let uncommitted = (last.index + 1).saturating_sub(committed);
     let term = store.vote().map_or(0, |vote| vote.term).max(last.term) + 1;
     let id = |offset| LogId { term, index: last.index + offset };
     let payload = Payload::Membership(sole_voter(old, &identity)).encode();
-    let told = Payload::Batch(Batch { at_ms, items: vec![item] }.encode()).encode();
+    let told = Payload::Batch(Batch { at_ms, items }.encode()).encode();
     let entries = vec![LogEntry { id: id(1), payload }, LogEntry { id: id(2), payload: told }];
     store.save_vote(Vote { term, node: identity.raft_id, committed: false }).await?;
     append(store, entries).await?;
     store.save_identity(Identity { generation, ..identity }).await?;
     Ok(Recovered { last, uncommitted, end: id(2) })
+}
+
+async fn stored_membership(store: &dyn Store) -> Result<Membership, StoreError> {
+    let LogBounds { purged, last } = store.bounds();
+    let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
+    let entries = store.read(next(purged), next(last)).await?;
+    membership(entries.iter(), &store.checkpoint())
+}
+
+/// Whether the node is the only voter, and no other server has joined it.
+pub(crate) async fn is_alone(store: &dyn Store) -> Result<bool, StoreError> {
+    let Membership { configs, members } = stored_membership(store).await?;
+    let own = store.identity().raft_id;
+    let mut others = members.iter().filter(|member| member.raft_id != own);
+    Ok(configs == [[own]] && others.all(|member| member.incarnation == Some(UNUSED_INCARNATION)))
+}
+
+/// Appends an item, in a term of its own, to the log of a stopped node that [`is_alone`].
+pub(crate) async fn append_alone(
+    store: &dyn Store,
+    item: Bytes,
+    at_ms: u64,
+) -> Result<(), StoreError> {
+    let last = store.bounds().last.unwrap_or_default();
+    let term = store.vote().map_or(0, |vote| vote.term).max(last.term) + 1;
+    store.save_vote(Vote { term, node: store.identity().raft_id, committed: false }).await?;
+    let payload = Payload::Batch(Batch { at_ms, items: vec![item] }.encode()).encode();
+    append(store, vec![LogEntry { id: LogId { term, index: last.index + 1 }, payload }]).await
 }
 
 /// A membership with one voter. The other members keep their addresses, but no data directory

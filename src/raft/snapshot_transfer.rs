@@ -4,6 +4,7 @@
 
 use super::context::{NodeContext, node_id_of};
 use super::peers::Mesh;
+use super::snapshot_source::{HistoryPages, OutgoingSnapshot, SourceError, StoredHistory};
 use super::state_machine::{Snapshot, SnapshotData, stored_membership};
 use super::stop::StopSignal;
 use super::type_config::{self, RaftVote, plain_vote};
@@ -32,30 +33,29 @@ pub(super) async fn send(
     vote: RaftVote,
     data: SnapshotData,
 ) -> Result<RaftVote, String> {
-    let _pin = ctx.store.upkeep().pin().await;
-    let (checkpoint, state) = match data {
-        SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
-        SnapshotData::Local(machine) => {
-            let machine = machine.lock().await;
-            (machine.checkpoint(), machine.state_rows())
-        }
-    };
     let mesh = ctx.mesh().ok_or("not connected")?;
     let node_id = node_id_of(target);
     if mesh.peers().borrow().get(&node_id).map(|hello| hello.raft_id) != Some(target) {
         return Err("not connected".into());
     }
+    let on_error = |error| match error {
+        SourceError::Store(error) => ctx.stop.stop_for_store(error).to_string(),
+        SourceError::NotNow(why) => why,
+    };
+    let opened = match ctx.snapshot_source.get() {
+        Some(source) => source.open(target).await,
+        None => of_own_store(ctx, data).await,
+    };
+    let OutgoingSnapshot { checkpoint, state, history } = opened.map_err(on_error)?;
     let offer = offer(&checkpoint, &vote)?;
     let kind = MessageKind::SnapshotOffer;
     let wanted = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).await?;
     let wanted = SnapshotWanted::decode(wanted).map_err(|e| e.to_string())?;
-    let store = Arc::clone(&ctx.store);
-    let halt = |e: StoreError| ctx.stop.stop_for_store(e).to_string();
     let mut pages =
-        SnapshotPages::new(store, &wanted, offer.last.index, state).await.map_err(halt)?;
+        SnapshotPages::new(&*ctx.store, &wanted, history, state).await.map_err(on_error)?;
     tracing::info!(seat = node_id, upto = offer.last.index, all = pages.all, "sending a snapshot");
     loop {
-        let page = pages.next().await.map_err(halt)?.ok_or("nothing was installed")?;
+        let page = pages.next().await.map_err(on_error)?.ok_or("nothing was installed")?;
         let deadline = if page.last { INSTALL_TIME } else { PAGE_TIME };
         let done = call(&mesh, node_id, MessageKind::SnapshotRows, page.encode(), deadline).await?;
         let done = SnapshotDone::decode(done).map_err(|e| e.to_string())?;
@@ -66,6 +66,26 @@ pub(super) async fn send(
             return Ok(type_config::vote(vote));
         }
     }
+}
+
+async fn of_own_store(
+    ctx: &NodeContext,
+    data: SnapshotData,
+) -> Result<OutgoingSnapshot, SourceError> {
+    let pin = ctx.store.upkeep().pin().await;
+    let (checkpoint, state) = match data {
+        SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
+        SnapshotData::Local(machine) => {
+            let machine = machine.lock().await;
+            (machine.checkpoint(), machine.state_rows())
+        }
+    };
+    if state.iter().any(|row| row.table == Table::Shards) {
+        return Err(SourceError::NotNow("the server is still starting".into()));
+    }
+    let upto = checkpoint.applied.map_or(0, |id| id.index);
+    let history = Box::new(StoredHistory::new(Arc::clone(&ctx.store), pin, upto));
+    Ok(OutgoingSnapshot { checkpoint, state, history })
 }
 
 pub(super) fn offer(checkpoint: &Checkpoint, vote: &RaftVote) -> Result<SnapshotOffer, String> {
@@ -91,42 +111,38 @@ async fn call(
 /// The pages of a snapshot, in order. Page 0 is empty and tells the receiver whether to drop its
 /// history. The last page has the end of the state.
 pub(super) struct SnapshotPages {
-    store: Arc<dyn Store>,
     session: u64,
     number: u64,
     all: bool,
-    /// Position of the last history row that was sent. `Some(None)`: start at the beginning;
-    /// `None`: all history is sent.
-    history: Option<Option<(u64, ConversationId)>>,
-    upto: u64,
+    /// `None` once all of it is sent.
+    history: Option<Box<dyn HistoryPages>>,
     state: std::vec::IntoIter<Row>,
     ended: bool,
 }
 
 impl SnapshotPages {
-    /// The pages of a snapshot at `upto` for a receiver that answered `wanted`.
+    /// The pages of a snapshot for a receiver that answered `wanted`.
     ///
     /// # Errors
-    /// The store failed.
+    /// The history cannot be read.
     pub(super) async fn new(
-        store: Arc<dyn Store>,
+        store: &dyn Store,
         wanted: &SnapshotWanted,
-        upto: u64,
+        mut history: Box<dyn HistoryPages>,
         state: Vec<Row>,
-    ) -> Result<Self, StoreError> {
+    ) -> Result<Self, SourceError> {
         let ours = match wanted.above {
             Some(above) => store.hash_at(above).await?,
             None => None,
         };
         let same = wanted.above.filter(|_| ours == Some(wanted.hash));
         let after = same.map(|above| (above, ConversationId(u64::MAX)));
+        history.start(wanted.above.unwrap_or(0), after).await?;
         Ok(Self {
-            store,
             session: wanted.session,
             number: 0,
             all: after.is_none(),
-            history: Some(after),
-            upto,
+            history: Some(history),
             state: state.into_iter(),
             ended: false,
         })
@@ -135,8 +151,8 @@ impl SnapshotPages {
     /// The next page; `None` after the last.
     ///
     /// # Errors
-    /// The store failed.
-    pub(super) async fn next(&mut self) -> Result<Option<SnapshotRows>, StoreError> {
+    /// The history cannot be read.
+    pub(super) async fn next(&mut self) -> Result<Option<SnapshotRows>, SourceError> {
         if self.ended {
             return Ok(None);
         }
@@ -153,11 +169,9 @@ impl SnapshotPages {
         Ok(Some(page))
     }
 
-    async fn rows(&mut self) -> Result<Vec<Row>, StoreError> {
-        if let Some(after) = self.history {
-            let page = self.store.export(after, self.upto, limits::SNAPSHOT_PAGE).await?;
-            if let Some((rows, place)) = page {
-                self.history = Some(Some(place));
+    async fn rows(&mut self) -> Result<Vec<Row>, SourceError> {
+        if let Some(history) = &mut self.history {
+            if let Some(rows) = history.next().await? {
                 return Ok(rows);
             }
             self.history = None;

@@ -21,6 +21,9 @@ pub(crate) struct Verification {
     pub nodes: Vec<NodeResult>,
     /// Ranges of log indexes that were not compared, because their messages were being removed.
     pub skipped: Vec<(u64, u64)>,
+    /// Some messages differ, and no majority of their holders agrees: any copy may be the good one.
+    #[serde(default, rename = "tie")]
+    pub has_tie: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -45,7 +48,7 @@ impl Verification {
         } else {
             Verdict::Equal
         };
-        Self { schema: 1, verdict, index, nodes, skipped }
+        Self { schema: 1, verdict, index, nodes, skipped, has_tie: false }
     }
 }
 
@@ -73,7 +76,7 @@ impl fmt::Display for Verification {
             }
             Verdict::Equal => write!(f, "equal: {same}"),
             Verdict::Incomplete => write!(f, "incomplete: {same}"),
-            Verdict::Diverged if 2 * good > all => {
+            Verdict::Diverged if 2 * good > all && !self.has_tie => {
                 write!(f, "diverged: {same}; replace the data of the others (docs/operators.md)")
             }
             Verdict::Diverged => write!(

@@ -53,9 +53,9 @@ fn inspect(cluster: &Cluster, file: &Path) -> Value {
 fn restore(cluster: &mut Cluster, node_id: u32, file: &Path, more: &[&str], code: i32) -> String {
     let (file, conf) = (file.to_str().unwrap().to_owned(), cluster.conf());
     let mut words = vec!["backup", "restore", &file];
-    let (seat_text, conf) = (node_id.to_string(), conf.to_str().unwrap().to_owned());
+    let (id_text, conf) = (node_id.to_string(), conf.to_str().unwrap().to_owned());
     if cluster.node(node_id).store().is_none() {
-        words.extend(["--node", &seat_text, "--nodes", &conf]);
+        words.extend(["--node", &id_text, "--nodes", &conf]);
     }
     words.extend(more);
     ends(&cluster.node(node_id).tool(&words), code)
@@ -163,7 +163,7 @@ fn answers(answer: Vec<u8>) -> (String, std::thread::JoinHandle<String>) {
 
 /// `backup create` with different answers of a running server.
 #[test]
-fn what_a_running_server_sends_counts_only_when_it_is_whole() {
+fn an_online_backup_counts_only_when_complete() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
     cluster.person("alice").send("alice", &["a note"]);

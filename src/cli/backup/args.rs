@@ -42,11 +42,23 @@ pub enum BackupCommand {
         /// Move existing data aside first
         #[arg(long)]
         move_aside: bool,
+        /// Restore a backup that has only a part of the history; `backup merge` adds other parts
+        #[arg(long)]
+        partial_ok: bool,
         /// Skip this many user and conversation numbers, since the old cluster may have assigned
         /// them after the backup
         #[arg(long, value_name = "N", default_value_t = 1_000_000,
             value_parser = clap::value_parser!(u64).range(..=1 << 40))]
         bump: u64,
+    },
+    /// Add the messages of backups to a stopped server that lacks them after `recover quorum` or
+    /// `backup restore`, before other servers join it
+    Merge {
+        /// Backups of the same cluster, partial or whole
+        #[arg(required = true, value_name = "FILE")]
+        files: Vec<PathBuf>,
+        #[command(flatten)]
+        place: PlaceArgs,
     },
 }
 
@@ -74,8 +86,8 @@ pub struct CreateArgs {
     /// After a verified backup, delete all but this many of the cluster's backups in --dir
     #[arg(long, value_name = "N", conflicts_with = "out")]
     pub keep: Option<std::num::NonZeroUsize>,
-    /// Back up what the server has even if no majority can confirm that it is up to date, or if a
-    /// stopped server cannot apply the rest of its log
+    /// Back up what the server has even if no majority can confirm that it is up to date, if all
+    /// holders of some history are down, or if a stopped server cannot apply the rest of its log
     #[arg(long)]
     pub stale_ok: bool,
     #[command(flatten)]

@@ -3,7 +3,7 @@
 
 use super::args::CreateArgs;
 use super::target::BackupFile;
-use super::{fetch, print_line, rotation, summary, verify, warn};
+use super::{fetch, print_line, print_verdict, rotation, verify, warn};
 use crate::cli::archive::failed;
 use crate::cli::operate::args::AdminArgs;
 use crate::cli::operate::{Endpoint, endpoints, http};
@@ -48,7 +48,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now()));
     let file = args.out.clone().unwrap_or_else(named);
     target.keep(&file)?;
-    print_line(&format!("{}: ok, {}", file.display(), summary(&checked)))?;
+    print_verdict(&file, "ok", &checked)?;
     // A stale backup may lack any number of messages, so it does not silence the alert.
     if let Some(server) = server.filter(|_| !checked.head.stale) {
         wait_for(confirm(&server))?;
@@ -87,19 +87,23 @@ fn stopped(args: &CreateArgs) -> Result<(DataLocation, u32), Failure> {
     };
     let store = args.store.as_deref();
     let place = place::find(args.data.as_deref(), store, node_id, args.nodes.as_deref())?;
-    let survey = check::survey(&place).map_err(refused)?;
+    let node_id = node_id_at(&place)?;
+    Ok((place, node_id))
+}
+
+/// The node ID in a stopped server's data, which must be undamaged.
+pub(super) fn node_id_at(place: &DataLocation) -> Result<u32, Failure> {
+    let survey = check::survey(place).map_err(refused)?;
     match survey.broken {
-        None => Ok((place, survey.identity.node_id)),
+        None => Ok(survey.identity.node_id),
         Some(broken) => Err(Failure::text(Kind::Data, broken)),
     }
 }
 
-async fn from_stopped(
+pub(super) async fn open_stopped(
     place: &DataLocation,
     node_id: u32,
-    stale_ok: bool,
-    target: &mut BackupFile,
-) -> Outcome {
+) -> Result<Arc<dyn Store>, Failure> {
     let store: Arc<dyn Store> = match place {
         DataLocation::Directory(dir) => {
             let dir = dir.clone();
@@ -111,6 +115,16 @@ async fn from_stopped(
             mongo::open(&place).await.map_err(refused)?
         }
     };
+    Ok(store)
+}
+
+async fn from_stopped(
+    place: &DataLocation,
+    node_id: u32,
+    stale_ok: bool,
+    target: &mut BackupFile,
+) -> Outcome {
+    let store = open_stopped(place, node_id).await?;
     let written = write(Arc::clone(&store), stale_ok, target).await;
     let closed = store.close().await;
     written?;

@@ -4,6 +4,7 @@ pub(super) mod args;
 
 mod create;
 mod fetch;
+mod merge;
 mod restore;
 mod rotation;
 mod target;
@@ -11,6 +12,7 @@ mod target;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::talk::rfc3339;
+use crate::chat::shards::SLOTS;
 use crate::chat::text::{printable, printable_json};
 use crate::server::backup::{BackupError, Checked, check, inspect};
 use crate::store::StoreError;
@@ -27,14 +29,13 @@ pub(super) fn run(command: &BackupCommand) -> Outcome {
             let checked = inspect(open(file)?, |_, _| Ok(())).map_err(|why| about(file, why))?;
             print(&checked, *json)
         }
-        BackupCommand::Verify { file } => {
-            let checked = verify(file)?;
-            print_line(&format!("{}: whole, {}", file.display(), summary(&checked)))
-        }
-        BackupCommand::Restore { file, place, successor, move_aside, bump } => {
+        BackupCommand::Verify { file } => print_verdict(file, "whole", &verify(file)?),
+        BackupCommand::Merge { files, place } => merge::run(files, place),
+        BackupCommand::Restore { file, place, successor, move_aside, partial_ok, bump } => {
             let how = restore::RestoreOptions {
                 successor: *successor,
                 move_aside: *move_aside,
+                partial_ok: *partial_ok,
                 bump: *bump,
             };
             restore::run(file, place, &how)
@@ -68,7 +69,7 @@ impl From<BackupError> for Failure {
             BackupError::Store(error) => error.into(),
             BackupError::Damaged(_) => Self::new(Kind::Data, error),
             BackupError::Io(_) => Self::new(Kind::Io, error),
-            BackupError::NoQuorum => Self::new(Kind::Unavailable, error),
+            BackupError::NoQuorum | BackupError::NoHolder(_) => Self::new(Kind::Unavailable, error),
         }
     }
 }
@@ -80,6 +81,26 @@ fn print_line(line: &str) -> Outcome {
 
 pub(super) fn warn(text: &str) {
     drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
+}
+
+/// Describes an undamaged backup, with the word `whole` unless it is partial.
+fn print_verdict(file: &Path, whole: &str, checked: &Checked) -> Outcome {
+    let verdict = if checked.head.is_partial() { "partial" } else { whole };
+    print_line(&format!("{}: {verdict}, {}", file.display(), summary(checked)))?;
+    if let Some(part) = part(checked) {
+        warn(&format!("this backup has {part}"));
+    }
+    Ok(End::Done)
+}
+
+/// How much of the history a backup has; `None` if it has all.
+fn part(Checked { head, .. }: &Checked) -> Option<String> {
+    let slots = format!("{} of {SLOTS} slots", head.slots().len());
+    let others = if head.is_partial() { "; other servers held the rest" } else { "" };
+    match head.incomplete_slots.len() {
+        0 => head.is_partial().then(|| format!("{slots}{others}")),
+        lost => Some(format!("{slots}{others}; the cluster had lost all copies of {lost} once")),
+    }
 }
 
 fn summary(checked: &Checked) -> String {
@@ -101,7 +122,8 @@ fn print(checked: &Checked, as_json: bool) -> Outcome {
             "counts": counts, "format": head.format, "hash": head.hash,
             "members": head.members, "offline": head.offline, "schema": 1,
             "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
-            "version": head.version,
+            "version": head.version, "partial": head.is_partial(),
+            "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
         });
         return print_line(&printable_json(&document.to_string()));
     }
@@ -124,6 +146,9 @@ fn print(checked: &Checked, as_json: bool) -> Outcome {
     writeln!(out, "conversations  {}", counts.conversations)?;
     writeln!(out, "rooms          {}", counts.rooms)?;
     writeln!(out, "messages       {}", counts.messages)?;
+    if let Some(part) = part(checked) {
+        writeln!(out, "history        {part}")?;
+    }
     for member in &head.members {
         let role = if member.voter { "voter" } else { "learner" };
         writeln!(out, "member         {} at {} ({role})", member.id, printable(&member.host))?;

@@ -2,6 +2,7 @@
 //! overwriting any data.
 
 use super::{open, print_line, summary, verify, warn};
+use crate::chat::shards::SLOTS;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::owner::KeepOwner;
@@ -24,12 +25,23 @@ pub(super) struct RestoreOptions {
     pub successor: bool,
     /// Move existing data aside.
     pub move_aside: bool,
+    /// Accept a backup with only a part of the history.
+    pub partial_ok: bool,
     /// Number of user and conversation numbers to skip.
     pub bump: u64,
 }
 
 pub(super) fn run(file: &Path, args: &PlaceArgs, how: &RestoreOptions) -> Outcome {
     let checked = verify(file)?;
+    if checked.head.is_partial() && !how.partial_ok {
+        let text = format!(
+            "{} has only {} of {SLOTS} slots of the history: restore a whole backup, or this one \
+             with --partial-ok and then add those of the other servers with `rustchat backup merge`",
+            file.display(),
+            checked.head.slots().len()
+        );
+        return Err(Failure::text(Kind::Refused, text));
+    }
     let RestoreTarget { place, new, names_another, keys } = target(args, how)?;
     let _owner = KeepOwner::of_data(&place);
     let mut moved = None;
@@ -56,6 +68,9 @@ pub(super) fn run(file: &Path, args: &PlaceArgs, how: &RestoreOptions) -> Outcom
             "{missing} is missing: a backup has no keys. Copy the old cluster's keys there before \
              the first start: clients refuse a cluster of this name with other keys"
         ));
+    }
+    if checked.head.is_partial() {
+        print_line("first: add the rest of the history with `rustchat backup merge FILE...`")?;
     }
     print_line("next: start it; then, on every other server: rustchat serve --rejoin")?;
     if how.successor {

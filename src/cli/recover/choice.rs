@@ -66,6 +66,7 @@ mod tests {
             cluster_name: "west".into(),
             commit: None,
             generation,
+            history: None,
             id: node_id.to_string(),
             incarnation: node_id.to_string(),
             last: Some(LogPosition { term, index }),
@@ -97,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_lost_is_what_the_missing_could_commit_alone() {
+    fn possible_loss_is_what_the_missing_servers_could_commit_alone() {
         let look = |node_ids: &[u64], voters: &[u64]| {
             let plans: Vec<_> =
                 node_ids.iter().map(|node_id| plan(*node_id, 1, 3, 9, voters)).collect();

@@ -5,6 +5,7 @@
 pub(super) mod args;
 
 mod choice;
+mod history;
 mod plan;
 mod quorum;
 
@@ -71,6 +72,9 @@ fn make(
     writeln!(out, "applied      {}", at(plan.applied))?;
     writeln!(out, "snapshot     {}", at(plan.snapshot))?;
     writeln!(out, "voted        in term {}", plan.term)?;
+    if let Some(held) = &plan.history {
+        writeln!(out, "history      {}", held.describe(history::held(&plan)))?;
+    }
     for member in &plan.members {
         let role = if member.voter { "voter" } else { "learner" };
         writeln!(
@@ -105,32 +109,40 @@ fn compare(
     }
     if json {
         let missing: Vec<_> = choice.missing.iter().map(u64::to_string).collect();
+        let lost: Vec<_> = history::lost(&merged.plans, &best).iter().collect();
+        let donors = history::donors(&merged.plans, &best);
+        let donors: Vec<_> = donors.iter().map(|plan| &plan.id).collect();
         return print_json(
             out,
             &json!({
                 "best": best.id, "cluster": best.cluster, "generation": best.generation,
                 "majority": choice.majority, "may_lose": choice.may_lose, "missing": missing,
                 "outdated": choice.outdated, "plans": merged.plans, "schema": merged.schema,
-                "uncommitted": best.uncommitted(),
+                "uncommitted": best.uncommitted(), "lost_slots": lost, "merge_from": donors,
             }),
         );
     }
     for plan in &merged.plans {
         let last = plan.last.map_or_else(|| "nothing".to_owned(), |at| at.to_string());
         let (id, generation) = (printable(&plan.id), plan.generation);
-        writeln!(out, "server {id}: generation {generation}, last entry {last}")?;
+        let held = plan.history.as_ref().map(|held| held.describe(history::held(plan)));
+        let held = held.map(|held| format!(", holds {held}")).unwrap_or_default();
+        writeln!(out, "server {id}: generation {generation}, last entry {last}{held}")?;
     }
     let id = printable(&best.id);
     writeln!(out, "continue with server {id}: its last entry is the newest")?;
-    for warning in warnings(&best, &choice) {
+    for warning in warnings(&merged.plans, &best, &choice) {
         writeln!(out, "warning: {}", printable(&warning))?;
     }
     if let Some(file) = file {
-        let options: String = best.options.iter().map(|word| shell::word(word) + " ").collect();
+        let options = best.shell_options();
         let (plan, cluster) = (shell::path(file), shell::word(&best.cluster));
         let command =
             format!("rustchat recover quorum {options}--plan {plan} --accept-data-loss {cluster}");
         writeln!(out, "on server {id}, with the merged plan there: {}", printable(&command))?;
+        for step in history::steps(&merged.plans, &best) {
+            writeln!(out, "{}", printable(&step))?;
+        }
     }
     Ok(())
 }
@@ -140,12 +152,15 @@ fn chosen<'a>(plans: &'a [Plan], choice: &Choice) -> Result<&'a Plan, Failure> {
 }
 
 /// What the administrator must know before the cluster continues with `best` alone.
-fn warnings(best: &Plan, choice: &Choice) -> Vec<String> {
+fn warnings(plans: &[Plan], best: &Plan, choice: &Choice) -> Vec<String> {
     let mut all = Vec::new();
     let node_id = |id: &u64| (id % 1000).to_string();
     let missing: Vec<_> = choice.missing.iter().map(node_id).collect();
     let missing = missing.join(", ");
-    if choice.majority {
+    let is_whole = history::lost(plans, best).is_empty();
+    if choice.majority && !is_whole {
+        all.push("these servers are a majority: they can run without a recovery".to_owned());
+    } else if choice.majority {
         all.push(
             "these servers are a majority: start them as they are, nothing is lost; a recovery \
              is not needed"
@@ -157,12 +172,13 @@ fn warnings(best: &Plan, choice: &Choice) -> Vec<String> {
              entry {}, which will be lost; if one of them can still be read, make its plan first",
             best.last.map_or(0, |at| at.index)
         ));
-    } else if !missing.is_empty() {
+    } else if !missing.is_empty() && is_whole {
         all.push(format!(
             "no plan of servers {missing}: they were no majority, so every acknowledged message is \
              in one of these plans, and nothing is lost"
         ));
     }
+    all.extend(history::warnings(plans, best));
     if best.uncommitted() > 0 {
         all.push(format!(
             "{} entries at the end of the log are kept, although it is unknown whether they were \

@@ -1,8 +1,10 @@
 //! The plan file: what one stopped server has. The files of all remaining servers are brought
 //! together and compared.
 
+use super::history::HeldHistory;
 use crate::chat::text::printable_json;
 use crate::cli::outcome::{Failure, Kind};
+use crate::cli::shell;
 use crate::raft::recovery;
 use crate::store::StoreError;
 use crate::store::check::{DataLocation, Survey};
@@ -46,6 +48,9 @@ pub(super) struct Plan {
     pub commit: Option<LogPosition>,
     /// Generation of the cluster; every recovery increases it.
     pub generation: u64,
+    /// Absent if every server has all history.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<HeldHistory>,
     /// Node ID of the server.
     pub id: String,
     /// Random ID of the server's data, which tells it from other data of the same node.
@@ -124,6 +129,7 @@ impl Plan {
             cluster_name: survey.meta.name.clone(),
             commit: survey.committed.max(survey.checkpoint.applied).map(Into::into),
             generation: identity.generation.max(survey.meta.generation),
+            history: HeldHistory::of(survey),
             id: identity.node_id.to_string(),
             incarnation: identity.incarnation.iter().map(|byte| format!("{byte:02x}")).collect(),
             last: survey.bounds.last.map(Into::into),
@@ -139,6 +145,11 @@ impl Plan {
             term: survey.vote.map_or(0, |vote| vote.term),
             voters,
         })
+    }
+
+    /// The options for a command line, each followed by a space.
+    pub(super) fn shell_options(&self) -> String {
+        self.options.iter().map(|word| shell::word(word) + " ").collect()
     }
 
     /// The node ID as a number.

@@ -2,8 +2,9 @@
 //! server may have more, and copies the data before changing it.
 
 use super::plan::{self, Plan};
-use super::{choose, chosen, make_plan, warnings};
+use super::{choose, chosen, history, make_plan, warnings};
 use crate::chat::command::Command;
+use crate::chat::shards::ShardCommand;
 use crate::chat::text::printable;
 use crate::cli::outcome::End;
 use crate::cli::outcome::{Failure, Kind};
@@ -39,7 +40,7 @@ pub(super) fn run(
     }
     let now = make_plan(place)?;
     check(&now, &plans, best)?;
-    for warning in warnings(best, &choice) {
+    for warning in warnings(&plans, best, &choice) {
         writeln!(out, "warning: {}", printable(&warning))?;
     }
     out.flush()?;
@@ -51,7 +52,7 @@ pub(super) fn run(
         Ok(End::Done)
     })?;
     let Some((copy, rescued)) = done else { return Err(Failure::text(Kind::Bug, "nothing done")) };
-    report(out, &now, &copy, &rescued)
+    report(out, &now, &copy, &rescued, &history::steps(&plans, &now))
 }
 
 /// Checks that the plan describes this server's current data, and chooses this server.
@@ -100,8 +101,12 @@ async fn recover(store: &dyn Store, now: &Plan, bump: u64) -> Result<Recovered, 
         return Err(Failure::text(Kind::Refused, "the data has just been changed: start again"));
     }
     let generation = now.generation + 1;
-    let item = encode_command(&Command::Recover { generation, skip: bump });
-    Ok(recovery::recover(store, generation, item, now_ms()).await?)
+    let mut commands = vec![Command::Recover { generation, skip: bump }];
+    if now.history.is_some() {
+        commands.push(Command::Shards(ShardCommand::Collapse { raft_id: now.raft_id }));
+    }
+    let items = commands.iter().map(encode_command).collect();
+    Ok(recovery::recover(store, generation, items, now_ms()).await?)
 }
 
 async fn open(place: &DataLocation, node_id: u32) -> Result<(Arc<dyn Store>, String), StoreError> {
@@ -128,6 +133,7 @@ fn report(
     now: &Plan,
     copy: &str,
     rescued: &Recovered,
+    steps: &[String],
 ) -> Result<(), Failure> {
     let (node_id, generation) = (printable(&now.id), now.generation + 1);
     writeln!(out, "a copy of the old data is in {}", printable(copy))?;
@@ -138,6 +144,9 @@ fn report(
         "server {node_id} is now the only voter of cluster {}, generation {generation}",
         printable(&now.cluster)
     )?;
+    for step in steps {
+        writeln!(out, "{}", printable(step))?;
+    }
     writeln!(out, "next: start it; then, on every other server: rustchat serve --rejoin")?;
     Ok(())
 }

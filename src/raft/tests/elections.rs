@@ -66,7 +66,7 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_lacks_something_committed_does_not_lead() {
+async fn a_node_without_all_committed_entries_is_not_elected() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     cluster.say(1, "all have it").await;
     cluster.kill(1).await;

@@ -132,7 +132,7 @@ async fn a_data_directory_that_the_membership_does_not_know_is_refused_later_too
     fake.until_connected(2).await;
     cluster.start(3).await;
     let (node_id, reason) = fake.until_refused(&[2, 3]).await;
-    assert!(reason.contains("the data directory of node 1 is not the one"), "{reason}");
+    assert!(reason.contains("the data directory of server 1 is not the one"), "{reason}");
     assert!(reason.contains(REJOIN_HINT), "{reason}");
     let right = 5 - node_id;
     let noted = || {
@@ -147,7 +147,7 @@ async fn a_data_directory_that_the_membership_does_not_know_is_refused_later_too
 /// The leader never sees the directory, so the membership does not know it. The follower that was
 /// connected with it remembers it.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_emptied_directory_is_known_by_who_met_it_before_it_is_noted() {
+async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     for node_id in [2, 3] {
         cluster.start(node_id).await;

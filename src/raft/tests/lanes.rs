@@ -97,7 +97,7 @@ impl Handler for Mute {
 /// A node that cannot hear the new leader asks for a pre-vote before the leader's voters have heard
 /// from that leader.
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_was_just_elected_is_given_a_moment_to_be_heard() {
+async fn a_new_leader_gets_a_grace_period() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     let (one, _first) = take_part(&cluster, 1, Arc::new(Mute));
     let (three, _third) = take_part(&cluster, 3, Arc::new(Mute));

@@ -45,7 +45,7 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_that_was_set_back_is_told_by_those_who_remember() {
+async fn peers_detect_a_rolled_back_directory() {
     let mut cluster = Cluster::started(Backend::Embedded, 3).await;
     let leader = cluster.leader().await;
     let node_id = cluster.follower().await;

@@ -47,7 +47,7 @@ async fn three_nodes_elect_commit_apply_and_forward(backend: Backend) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn much_that_is_said_at_once_is_batched_and_stays_in_order() {
+async fn concurrent_proposals_are_batched_in_order() {
     let cluster = Cluster::started(Backend::Memory, 3).await;
     let follower = cluster.follower().await;
     let count = 20_000;

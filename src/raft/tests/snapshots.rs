@@ -2,6 +2,7 @@
 
 use super::cluster::{Backend, Cluster, on_every_backend, open};
 use super::state_machine::{Journal, said};
+use crate::raft::snapshot_source::StoredHistory;
 use crate::raft::snapshot_transfer::{self, SnapshotPages, SnapshotReceiver};
 use crate::raft::state_machine::SnapshotData;
 use crate::raft::stop::StopSignal;
@@ -97,7 +98,8 @@ async fn hand_over(from: &Arc<dyn Store>, to: &Arc<dyn Store>, pages: usize) -> 
     let upto = offer.last.index;
     let wanted = receiver.offered(1, offer, &to.checkpoint());
     let state = journal.state_rows();
-    let mut sending = SnapshotPages::new(Arc::clone(from), &wanted, upto, state).await.unwrap();
+    let history = Box::new(StoredHistory::new(Arc::clone(from), from.upkeep().pin().await, upto));
+    let mut sending = SnapshotPages::new(&**from, &wanted, history, state).await.unwrap();
     for _ in 0..pages {
         let page = sending.next().await.unwrap().expect("the last page ends it");
         if let Some((_, snapshot)) = receiver.page(to.as_ref(), &stop, 1, page).await.unwrap() {

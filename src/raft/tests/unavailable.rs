@@ -149,7 +149,7 @@ async fn a_cluster_of_one_stops_at_once_and_starts_again_with_everything() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_may_not_speak_for_its_data_any_more_is_silent() {
+async fn a_node_without_its_lease_is_silent() {
     let (cluster, stores) = cluster().await;
     let leader = cluster.leader().await;
     let followers: Vec<u32> = (1..=3).filter(|node_id| *node_id != leader).collect();

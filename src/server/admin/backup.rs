@@ -5,12 +5,12 @@ use super::reply::{AdminError, answer};
 use super::state::AdminState;
 use crate::clock::now_ms;
 use crate::server::backup::{BackupError, stream};
+use crate::server::gather::Holder;
 use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 /// The query parameters.
@@ -31,7 +31,7 @@ pub(super) async fn send(
         return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
     };
     let stale = wanted.stale.is_some_and(|stale| stale != "0");
-    let response = match stream(&ctx.node, Arc::clone(&ctx.store), stale).await {
+    let response = match stream(&Holder::of(&ctx), stale).await {
         Ok(source) => {
             operator.mark_long();
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
@@ -56,7 +56,7 @@ pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Res
 
 const fn code(error: &BackupError) -> StatusCode {
     match error {
-        BackupError::NoQuorum => StatusCode::SERVICE_UNAVAILABLE,
+        BackupError::NoQuorum | BackupError::NoHolder(_) => StatusCode::SERVICE_UNAVAILABLE,
         BackupError::Refused(_) => StatusCode::CONFLICT,
         BackupError::Damaged(_) | BackupError::Io(_) | BackupError::Store(_) => {
             StatusCode::INTERNAL_SERVER_ERROR

@@ -152,7 +152,8 @@ impl Contents {
                 state::FORMAT
             )));
         }
-        let wrong = self.seqs.end(&self.state).or_else(|| self.exports.end(&self.state));
+        let wrong =
+            self.seqs.end(&self.state, head.slots()).or_else(|| self.exports.end(&self.state));
         wrong.map_or(Ok(()), |what| Err(damaged(what)))
     }
 }

@@ -197,8 +197,8 @@ mod tests {
     }
 
     #[test]
-    fn no_bytes_make_a_backup_that_was_none() {
-        fuzz("no_bytes_make_a_backup_that_was_none", |rng| {
+    fn random_bytes_are_not_a_backup() {
+        fuzz("random_bytes_are_not_a_backup", |rng| {
             let good = whole(rng);
             assert_eq!(read(&good).unwrap(), 3);
             let bytes = fuzz::bytes(rng, |_| good.clone());

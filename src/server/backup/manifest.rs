@@ -1,17 +1,19 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
-use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT};
+use crate::chat::shards::{Slot, Slots};
+use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SHARDS_FORMAT};
 use crate::store::record::{Checkpoint, LogId};
 use crate::wire::raft::Membership;
 use serde::{Deserialize, Serialize};
 
 /// The highest format of the file that this program knows.
-pub(super) const FORMAT: u32 = 4;
+pub(super) const FORMAT: u32 = 5;
 
 /// The format of a backup of a state with this format. Without rooms, version 0.1.0 can read it.
 #[must_use]
 pub(super) const fn format_for(state: u32) -> u32 {
     match state {
+        SHARDS_FORMAT.. => 5,
         ADMIN_FORMAT.. => 4,
         EDITS_FORMAT.. => 3,
         ROOMS_FORMAT.. => 2,
@@ -49,7 +51,13 @@ pub(crate) struct Header {
     pub generation: u64,
     /// The rolling hash of the state at that entry, in hexadecimal digits.
     pub hash: String,
+    /// Slots in which the cluster itself had lost messages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub incomplete_slots: Vec<Slot>,
     pub members: Vec<Member>,
+    /// Slots that only other servers held. With any, the backup is partial.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing_slots: Vec<Slot>,
     /// Made from the store of a stopped server.
     pub offline: bool,
     /// The node ID of the server that made the backup.
@@ -80,6 +88,17 @@ pub(crate) struct Counts {
     /// Rows of the state.
     pub state_rows: u64,
     pub users: u64,
+}
+
+impl Header {
+    pub(crate) fn is_partial(&self) -> bool {
+        !self.missing_slots.is_empty()
+    }
+
+    /// The slots of which the backup has all that the cluster had.
+    pub(crate) fn slots(&self) -> Slots {
+        !self.missing_slots.iter().copied().collect::<Slots>()
+    }
 }
 
 impl From<LogId> for LogPosition {

@@ -6,12 +6,14 @@
 //! file        the format of a piece, and the checksums that reveal damage
 //! check       everything that can be verified without a cluster
 //! restore     pieces → an empty store
+//! merge       pieces → the gaps in the history of a recovered or restored store
 //! succession  whether the new cluster replaces the old one, or is a copy beside it
 //! ```
 
 mod check;
 mod file;
 mod manifest;
+mod merge;
 mod online;
 mod restore;
 mod source;
@@ -21,10 +23,13 @@ pub(crate) mod succession;
 mod tests;
 
 pub(crate) use check::{Checked, check, inspect};
-pub(crate) use online::stream;
+pub(crate) use merge::{Merge, Merged};
+pub(super) use online::stream;
 pub(crate) use restore::{NewCluster, restore};
 pub(crate) use stopped::{of_stopped, up_to_poison};
 
+use super::gather::GatherError;
+use crate::chat::shards::{SLOTS, Slots};
 use crate::store::StoreError;
 use std::io;
 
@@ -44,9 +49,24 @@ pub enum BackupError {
     /// stale backup.
     #[error("no majority answers, so this server may be out of date")]
     NoQuorum,
+    #[error(
+        "no holder answers for {} of {SLOTS} slots of the history: start the servers that are \
+         down, or make a partial backup with --stale-ok",
+        .0.len()
+    )]
+    NoHolder(Slots),
     /// The operation is not allowed.
     #[error("{0}")]
     Refused(String),
+}
+
+impl From<GatherError> for BackupError {
+    fn from(error: GatherError) -> Self {
+        match error {
+            GatherError::Store(error) => Self::Store(error),
+            GatherError::NoHolder(slots) => Self::NoHolder(slots),
+        }
+    }
 }
 
 fn damaged(what: impl std::fmt::Display) -> BackupError {

@@ -1,36 +1,34 @@
-//! Backs up a running node.
+//! Backs up a running node, with the parts of the history that other servers hold.
 
 use super::BackupError;
-use super::source::{BackupOptions, Source};
+use super::source::{BackupOptions, History, Source};
+use crate::chat::shards::Slots;
 use crate::clock::now_ms;
 use crate::limits;
-use crate::raft::node::Node;
-use crate::store::Store;
-use std::sync::Arc;
+use crate::server::gather::{Holder, Merger, View};
 
 /// Backs up a running node at an index that a majority has confirmed to be current. With `stale`,
-/// backs up what the node has, for use without a majority. The node keeps running.
+/// backs up what the node can reach, without a majority or some holders. The node keeps running.
 ///
 /// # Errors
 /// `NoQuorum` if no majority answers, or if the node does not catch up within
-/// [`limits::READ_TIME`]. `Refused` if the node is not running, or the cluster is not founded yet.
-pub(crate) async fn stream(
-    node: &Node,
-    store: Arc<dyn Store>,
-    stale: bool,
-) -> Result<Source, BackupError> {
+/// [`limits::READ_TIME`]. `NoHolder` if a part of the history is on no running server. `Refused` if
+/// the node is not running, or the cluster is not founded yet.
+pub(in crate::server) async fn stream(own: &Holder, stale: bool) -> Result<Source, BackupError> {
     if !stale {
-        let index = node.read_barrier().await.map_err(|_| BackupError::NoQuorum)?;
-        if !node.wait_applied(index, limits::READ_TIME).await {
+        let index = own.node.read_barrier().await.map_err(|_| BackupError::NoQuorum)?;
+        if !own.node.wait_applied(index, limits::READ_TIME).await {
             return Err(BackupError::NoQuorum);
         }
     }
-    let pin = store.upkeep().pin().await;
-    let state = node.state().await;
-    let (mark, rows) =
-        state.ok_or_else(|| BackupError::Refused("this server does not run yet".into()))?;
-    let about = BackupOptions { at_ms: now_ms(), offline: false, stale };
-    let mut source = Source::new(store, &mark, rows, &about)?;
-    source.pin = Some(pin);
-    Ok(source)
+    let view = View::open(own.clone()).await;
+    let view = view.ok_or_else(|| BackupError::Refused("this server does not run yet".into()))?;
+    let mut history = Box::new(Merger::new(view.history, Slots::ALL));
+    let missing = history.start(None).await?;
+    if !stale && !missing.is_empty() {
+        return Err(BackupError::NoHolder(missing));
+    }
+    let incomplete = view.shards.incomplete;
+    let about = BackupOptions { at_ms: now_ms(), offline: false, stale, missing, incomplete };
+    Source::new(&*own.store, &view.checkpoint, view.state, History::Gathered(history), &about)
 }

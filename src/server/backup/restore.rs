@@ -6,6 +6,7 @@ use super::manifest::{LogPosition, unhex};
 use super::source::meta_of;
 use super::{BackupError, Checked, damaged};
 use crate::chat::ids::ClusterId;
+use crate::chat::shards::Slots;
 use crate::chat::space::Retention;
 use crate::chat::write::Write;
 use crate::clock::now_ms;
@@ -61,6 +62,7 @@ pub(crate) fn restore(
     if super::succession::is_copy(new.id) {
         state.iter_mut().try_for_each(lift_retention)?;
     }
+    collapse(&mut state, checked.head.slots())?;
     let meta = rename(&mut state, new)?;
     // The state differs from that of the old cluster at this index, and so must the hash.
     let hash = stored::next_hash(&hash, std::slice::from_ref(&meta));
@@ -68,8 +70,20 @@ pub(crate) fn restore(
     Ok(checked)
 }
 
-const fn is_small(row: &Row) -> bool {
+pub(super) const fn is_small(row: &Row) -> bool {
     !matches!(row.table, Table::History | Table::SentIndex | Table::HistoryIndex | Table::Exports)
+}
+
+/// The servers of the old cluster are gone: the new one has all history that is left.
+fn collapse(state: &mut [Row], slots: Slots) -> Result<(), BackupError> {
+    if let Some(row) = state.iter_mut().find(|row| row.table == Table::Shards)
+        && let Write::Shards(mut shards) = stored::write_of(row).map_err(damaged)?
+    {
+        shards.collapse(slots);
+        let collapsed = stored::rows(0, &Write::Shards(shards)).pop();
+        *row = collapsed.ok_or_else(|| damaged("its shards are unreadable"))?;
+    }
+    Ok(())
 }
 
 /// A copy is made to look at old messages, which its retention would remove at once.

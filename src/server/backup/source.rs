@@ -4,11 +4,13 @@
 use super::BackupError;
 use super::file::{PieceKind, Writer, encode_rows};
 use super::manifest::{self, Counts, Header};
-use crate::chat::ids::ConversationId;
+use crate::chat::shards::Slots;
 use crate::chat::write::{Meta, Write};
 use crate::limits;
+use crate::server::gather::{Merger, Pinned};
+use crate::store::Store;
 use crate::store::record::{Checkpoint, Row, Table};
-use crate::store::{HistoryPin, Store};
+use crate::wire::peer::export::ExportPlace;
 use crate::wire::stored;
 use bytes::Bytes;
 use futures::Stream;
@@ -24,24 +26,45 @@ pub(crate) struct BackupOptions {
     pub offline: bool,
     /// No majority confirmed that the data is current.
     pub stale: bool,
+    /// Slots whose holders cannot be read.
+    pub missing: Slots,
+    /// Slots in which the cluster has lost messages.
+    pub incomplete: Slots,
+}
+
+/// Where the messages come from.
+pub(super) enum History {
+    /// The store of a stopped server, and how far it has been read.
+    Stored(Arc<dyn Store>, Option<ExportPlace>),
+    Gathered(Box<Merger<Pinned>>),
+}
+
+impl History {
+    async fn next(&mut self, upto: u64) -> Result<Option<Vec<Row>>, BackupError> {
+        match self {
+            Self::Stored(store, after) => {
+                let (rows, last) = store.export(*after, upto, limits::SNAPSHOT_PAGE).await?.unzip();
+                *after = last;
+                Ok(rows)
+            }
+            Self::Gathered(merger) => Ok(merger.next().await?),
+        }
+    }
 }
 
 /// The bytes of a backup, in order.
 pub(crate) struct Source {
-    store: Arc<dyn Store>,
     writer: Writer,
     counts: Counts,
     /// The first piece.
     head: Header,
     step: Stage,
     state: std::vec::IntoIter<Row>,
-    /// Keeps retention from removing messages that the state still has.
-    pub(super) pin: Option<HistoryPin>,
 }
 
+/// What follows the head.
 enum Stage {
-    Head,
-    History(Option<(u64, ConversationId)>),
+    History(History),
     State,
     Ended,
 }
@@ -51,10 +74,11 @@ impl Source {
     ///
     /// # Errors
     /// There is no cluster yet.
-    pub(crate) fn new(
-        store: Arc<dyn Store>,
+    pub(super) fn new(
+        store: &dyn Store,
         checkpoint: &Checkpoint,
         state: Vec<Row>,
+        history: History,
         about: &BackupOptions,
     ) -> Result<Self, BackupError> {
         let nothing = || BackupError::Refused("there is no cluster yet: nothing to back up".into());
@@ -69,7 +93,9 @@ impl Source {
             format: manifest::format_for(meta.format),
             generation: meta.generation,
             hash: manifest::hex(&checkpoint.hash),
+            incomplete_slots: about.incomplete.iter().collect(),
             members: manifest::members(checkpoint),
+            missing_slots: about.missing.iter().collect(),
             offline: about.offline,
             node_id: store.identity().node_id,
             stale: about.stale,
@@ -77,36 +103,28 @@ impl Source {
             version: env!("CARGO_PKG_VERSION").to_owned(),
         };
         Ok(Self {
-            store,
             writer: Writer::new(),
             counts: Counts::default(),
             head,
-            step: Stage::Head,
+            step: Stage::History(history),
             state: state.into_iter(),
-            pin: None,
         })
     }
 
     /// Returns the next bytes; `None` after the last.
     ///
     /// # Errors
-    /// The store cannot be read. The backup is useless then.
+    /// The history cannot be read. The backup is useless then.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, BackupError> {
-        match self.step {
-            Stage::Head => {
-                self.step = Stage::History(None);
-                let head = json(&self.head)?;
-                Ok(Some(self.writer.piece(PieceKind::Head, &head)))
-            }
-            Stage::History(after) => {
-                let upto = self.head.applied.index;
-                let page = self.store.export(after, upto, limits::SNAPSHOT_PAGE).await?;
-                let Some((rows, place)) = page else {
+        if self.writer.pieces == 0 {
+            return Ok(Some(self.writer.piece(PieceKind::Head, &json(&self.head)?)));
+        }
+        match &mut self.step {
+            Stage::History(history) => {
+                let Some(rows) = history.next(self.head.applied.index).await? else {
                     self.step = Stage::State;
-                    drop(self.pin.take());
                     return Ok(Some(self.state_piece()?));
                 };
-                self.step = Stage::History(Some(place));
                 rows.iter().try_for_each(|row| count(&mut self.counts, row))?;
                 Ok(Some(self.writer.piece(PieceKind::Rows, &encode_rows(rows))))
             }

@@ -1,12 +1,12 @@
 //! Backs up a stopped server's store.
 
 use super::BackupError;
-use super::source::{BackupOptions, Source};
+use super::source::{BackupOptions, History, Source};
 use crate::clock::now_ms;
 use crate::limits;
 use crate::raft::{Committed, Machine};
 use crate::server::hub::Hub;
-use crate::server::replica::Replica;
+use crate::server::replica::{Replica, StateReader};
 use crate::store::record::{LogEntry, LogId};
 use crate::store::{Store, StoreError};
 use crate::wire::raft::{Batch, Payload};
@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 /// Backs up everything that the store knows to be committed. As at a start of the server, committed
 /// entries are first applied to the state. Other servers may have more: no majority is asked.
+/// Of a sharded history, the backup has only this server's part.
 ///
 /// # Errors
 /// The store cannot be read, or the cluster is not founded yet.
@@ -30,8 +31,21 @@ async fn catch_up_and_back_up(
     store: Arc<dyn Store>,
     ends_at_poison: bool,
 ) -> Result<Source, BackupError> {
+    let (replica, state) = catch_up(&store, ends_at_poison).await?;
+    let shards = state.read(|r| r.state.shards().clone());
+    let (missing, incomplete) = (!shards.held_by(store.identity().raft_id), shards.incomplete);
+    let about = BackupOptions { at_ms: now_ms(), offline: true, stale: true, missing, incomplete };
+    let history = History::Stored(Arc::clone(&store), None);
+    Source::new(&*store, &replica.checkpoint(), replica.state_rows(), history, &about)
+}
+
+/// Applies the committed entries, durably.
+pub(super) async fn catch_up(
+    store: &Arc<dyn Store>,
+    ends_at_poison: bool,
+) -> Result<(Replica, StateReader), StoreError> {
     let (mut replica, state) =
-        Replica::load(Arc::clone(&store), Hub::default(), String::new()).await?;
+        Replica::load(Arc::clone(store), Hub::default(), String::new()).await?;
     let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
     let mut from = next(replica.checkpoint().applied);
     let to = next(store.committed().min(store.bounds().last));
@@ -49,11 +63,10 @@ async fn catch_up_and_back_up(
         from = until;
     }
     store.persist().await?;
-    let about = BackupOptions { at_ms: now_ms(), offline: true, stale: true };
-    Source::new(store, &replica.checkpoint(), replica.state_rows(), &about)
+    Ok((replica, state))
 }
 
-fn committed(entry: LogEntry) -> Result<Committed, StoreError> {
+pub(super) fn committed(entry: LogEntry) -> Result<Committed, StoreError> {
     let id = entry.id;
     let wrong = |why| StoreError::Corrupt(format!("entry {} of the log: {why}", id.index));
     let mut committed = Committed { id, at_ms: 0, items: Vec::new(), membership: None };

@@ -9,6 +9,7 @@ use crate::chat::write::RoomRole;
 use crate::limits;
 use crate::raft::node::Node;
 use crate::raft::{Committed, Machine, NodeConfig, RaftConfig};
+use crate::server::gather::Holder;
 use crate::server::hub::Hub;
 use crate::server::replica::Replica;
 use crate::store::memory::Memory;
@@ -67,10 +68,10 @@ impl Machine for Founder {
 }
 
 /// A node of a cluster of `n`, with its data in `store`.
-async fn node(own: u8, n: u32, store: &Arc<Memory>) -> Node {
+async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
     let store: Arc<dyn Store> = Arc::clone(store) as _;
     let replica = Replica::load(Arc::clone(&store), Hub::default(), "west".into());
-    let (replica, _) = replica.await.unwrap();
+    let (replica, state) = replica.await.unwrap();
     let identity = store.identity();
     let config = RaftConfig {
         cluster_name: "west".into(),
@@ -90,7 +91,9 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> Node {
         // The commands of the tests raise it.
         format: 1,
     };
-    Node::start(config, store, Box::new(Founder(replica)), CancellationToken::new()).unwrap()
+    let machine = Box::new(Founder(replica));
+    let node = Node::start(config, Arc::clone(&store), machine, CancellationToken::new()).unwrap();
+    (node.clone(), Holder { node, store, state })
 }
 
 async fn leads(node: &Node) {
@@ -164,7 +167,7 @@ async fn submit(node: &Node, items: Vec<bytes::Bytes>) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let store = Arc::new(Memory::new(1));
-    let node = node(1, 1, &store).await;
+    let (node, holder) = node(1, 1, &store).await;
     leads(&node).await;
     let busy = tokio::spawn({
         let node = node.clone();
@@ -173,7 +176,7 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let mut last = 0;
     loop {
         let ended = busy.is_finished();
-        let source = stream(&node, Arc::clone(&store) as _, false).await.unwrap();
+        let source = stream(&holder, false).await.unwrap();
         let backup = gather(source).await;
         let checked = check(&backup[..]).unwrap();
         assert!(checked.head.applied.index >= last, "never older than the one before");
@@ -188,7 +191,7 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     // The backup includes everything that was acknowledged before it was requested.
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&node, Arc::clone(&store) as _, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, false).await.unwrap()).await;
     assert!(rows_of(&backup).0.head.applied.index >= index);
     node.shutdown().await;
     let stopped = gather(of_stopped(Arc::clone(&store) as _).await.unwrap()).await;
@@ -199,10 +202,10 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_majority_only_a_stale_backup_is_made() {
     let store = Arc::new(Memory::new(1));
-    let node = node(2, 3, &store).await;
-    let refused = stream(&node, Arc::clone(&store) as _, false).await;
+    let (node, holder) = node(2, 3, &store).await;
+    let refused = stream(&holder, false).await;
     assert!(matches!(refused, Err(BackupError::NoQuorum)));
-    let nothing = stream(&node, Arc::clone(&store) as _, true).await;
+    let nothing = stream(&holder, true).await;
     assert!(matches!(nothing, Err(BackupError::Refused(_))), "there is no cluster yet");
     node.shutdown().await;
 }
@@ -210,12 +213,12 @@ async fn without_a_majority_only_a_stale_backup_is_made() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     let store = Arc::new(Memory::new(1));
-    let old = node(3, 1, &store).await;
+    let (old, holder) = node(3, 1, &store).await;
     leads(&old).await;
     submit(&old, commands(60)).await;
     let index = old.read_barrier().await.unwrap();
     assert!(old.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&old, Arc::clone(&store) as _, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, false).await.unwrap()).await;
     old.shutdown().await;
 
     let fresh = Arc::new(Memory::new(1));
@@ -225,11 +228,11 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     tokio::task::spawn_blocking(move || restore(&bytes[..], into.as_ref(), &new).unwrap())
         .await
         .unwrap();
-    let node = node(3, 1, &fresh).await;
+    let (node, holder) = node(3, 1, &fresh).await;
     leads(&node).await;
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let again = gather(stream(&node, Arc::clone(&fresh) as _, false).await.unwrap()).await;
+    let again = gather(stream(&holder, false).await.unwrap()).await;
     node.shutdown().await;
     let (before, rows) = rows_of(&backup);
     for table in [Table::Links, Table::Exports, Table::Rooms, Table::RoomMembers] {
@@ -248,12 +251,12 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
 
 async fn small() -> Vec<u8> {
     let store = Arc::new(Memory::new(1));
-    let node = node(4, 1, &store).await;
+    let (node, holder) = node(4, 1, &store).await;
     leads(&node).await;
     submit(&node, commands(40)).await;
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&node, Arc::clone(&store) as _, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, false).await.unwrap()).await;
     node.shutdown().await;
     backup
 }

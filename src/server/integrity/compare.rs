@@ -1,12 +1,13 @@
 //! Compares the digests of all servers, and finds those that no majority agrees with.
 
 use super::digest::{Digests, Question, WRITES};
+use crate::chat::shards::Slot;
 use crate::report::verification::{NodeResult, Verification};
 use futures::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-/// The history is compared in so many ranges of log entries, which locates a difference.
+/// The history is compared in this many ranges of log entries, which locates a difference.
 const RANGES: u64 = 16;
 /// How often a range is read before it is left out, because its messages keep being removed.
 const ROUNDS: usize = 8;
@@ -21,6 +22,9 @@ pub(crate) trait Servers: Sync {
 
 type Results = BTreeMap<u32, NodeResult>;
 type Answers = BTreeMap<u32, Digests>;
+/// The parts of a range on which servers disagree, with the hash of each server that has the part.
+/// `None` is the part that all servers have.
+type Disputes = BTreeMap<Option<Slot>, BTreeMap<u32, String>>;
 
 /// Compares the servers at the marked entry `index`, and tells each its result.
 pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64) -> Verification {
@@ -38,6 +42,7 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
         }
     }
     let (mut skipped, width) = (Vec::new(), index / RANGES + 1);
+    let mut has_tie = false;
     for range in 0..=index / width {
         let (from, to) = (range * width, index.min((range + 1) * width - 1));
         let Some(answers) = settled(servers, &mut results, Question::History { from, to }).await
@@ -45,10 +50,12 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
             skipped.push((from, to));
             continue;
         };
+        let disputes = disputes(&answers);
+        has_tie |= disputes.values().any(|all| all.keys().all(|id| is_outvoted(all, *id)));
         for (id, own) in &answers {
             let result = results.entry(*id).or_default();
             result.rows += own.rows;
-            if own.parts.is_empty() || !has_majority(&answers, |other| other == own) {
+            if own.parts.is_empty() || disputes.values().any(|all| is_outvoted(all, *id)) {
                 result.differs.push(format!("messages of log entries {from} to {to}"));
             }
         }
@@ -60,14 +67,30 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
             drop(servers.ask(*id, Question::Verdict { differs: result.differs.clone() }).await);
         }
     }
-    Verification::new(index, results.into_values().collect(), skipped)
+    Verification { has_tie, ..Verification::new(index, results.into_values().collect(), skipped) }
 }
 
-fn has_majority(answers: &Answers, agrees: impl Fn(&Digests) -> bool) -> bool {
+fn disputes(answers: &Answers) -> Disputes {
+    let mut all = Disputes::new();
+    for (id, answer) in answers {
+        all.entry(None).or_default().insert(*id, answer.parts.values().cloned().collect());
+        for (slot, hash) in &answer.slots {
+            all.entry(Some(*slot)).or_default().insert(*id, hash.clone());
+        }
+    }
+    all.retain(|_, hashes| hashes.values().min() != hashes.values().max());
+    all
+}
+
+fn is_outvoted(hashes: &BTreeMap<u32, String>, id: u32) -> bool {
+    hashes.get(&id).is_some_and(|own| !has_majority(hashes, |other| other == own))
+}
+
+fn has_majority<T>(answers: &BTreeMap<u32, T>, agrees: impl Fn(&T) -> bool) -> bool {
     2 * answers.values().filter(|other| agrees(other)).count() > answers.len()
 }
 
-/// Reads a range until all servers agree, or each repeats its answer.
+/// Reads a range until all servers agree, or their differences repeat.
 ///
 /// Deletions and retention change old rows, and reach the servers at different times. But each round
 /// begins with a quorum read, so it sees every change that any server saw in the round before. A
@@ -77,14 +100,14 @@ async fn settled(
     results: &mut Results,
     range: Question,
 ) -> Option<Answers> {
-    let mut before = Answers::new();
+    let mut before = Disputes::new();
     for _ in 0..ROUNDS {
         let answers = ask_all(servers, results, range.clone()).await;
-        let first = answers.values().next();
-        if answers == before || answers.values().all(|answer| Some(answer) == first) {
+        let disputes = disputes(&answers);
+        if disputes.is_empty() || disputes == before {
             return Some(answers);
         }
-        before = answers;
+        before = disputes;
     }
     None
 }
@@ -122,7 +145,11 @@ mod tests {
                 _ => Some(0),
             };
             let hash = content.ok_or(io::ErrorKind::TimedOut)?.to_string();
-            Ok(Digests { parts: BTreeMap::from([(String::new(), hash)]), rows: 1 })
+            Ok(Digests {
+                parts: BTreeMap::from([(String::new(), hash)]),
+                rows: 1,
+                ..Digests::default()
+            })
         }
     }
 
@@ -131,6 +158,29 @@ mod tests {
         let found = compare(&Scripted(content, AtomicU32::new(0)), &[1, 2, 3], 100).await;
         let differ = found.nodes.iter().filter(|node| !node.differs.is_empty());
         (found.verdict, differ.map(|node| node.id.as_str()).collect(), found.skipped.len())
+    }
+
+    /// Five servers with these hashes of one slot; `-`: the server does not hold it.
+    struct OneSlot(&'static str);
+
+    impl Servers for OneSlot {
+        async fn ask(&self, node_id: u32, _: Question) -> io::Result<Digests> {
+            let hash = self.0.chars().nth(node_id as usize - 1).filter(|hash| *hash != '-');
+            let slots = hash.map(|hash| (7, hash.to_string())).into_iter().collect();
+            Ok(Digests { parts: [Default::default()].into(), rows: node_id.into(), slots })
+        }
+    }
+
+    #[tokio::test]
+    async fn the_holders_of_a_slot_decide_and_a_tie_replaces_none() {
+        for (hashes, differ, replaces) in
+            [("aa---", "", false), ("-ab-a", "3", true), ("a--b-", "14", false)]
+        {
+            let found = compare(&OneSlot(hashes), &[1, 2, 3, 4, 5], 100).await;
+            let nodes = found.nodes.iter().filter(|node| !node.differs.is_empty());
+            assert_eq!(nodes.map(|node| node.id.as_str()).collect::<String>(), differ);
+            assert_eq!(found.to_string().contains("replace the data"), replaces, "{found}");
+        }
     }
 
     #[tokio::test]

@@ -4,11 +4,14 @@
 use super::{Check, set_diverged};
 use crate::chat::command::Command;
 use crate::chat::ids::ConversationId;
+use crate::chat::shards::{Slot, Slots, ranges, slot_of};
 use crate::chat::state::State;
 use crate::limits;
 use crate::server::context::{ServerContext, lock};
+use crate::server::gather::Holder;
 use crate::server::replica::StateReader;
-use crate::store::record::Row;
+use crate::store::record::{Row, Table};
+use crate::store::shards::filter_page;
 use crate::store::{Removals, Store, StoreError};
 use crate::wire::{log, stored};
 use bytes::Bytes;
@@ -22,13 +25,13 @@ use tokio::time::sleep;
 
 /// The name of the part that is the rolling hash of all writes.
 pub(super) const WRITES: &str = "applied writes";
-/// The name of the part that is a range of the history.
+/// The name of the part that is a range of the history; if that is sharded, of its common rows.
 const HISTORY: &str = "messages";
 /// Marked entries whose digests are kept, for verifications that run at the same time.
 const KEPT: usize = 16;
 /// Time for a server to reach the marked entry.
 const CATCH_UP: Duration = Duration::from_secs(20);
-/// The marker is submitted this often, and looked for so many times after each.
+/// The marker is submitted this often, and looked for this many times after each.
 const SUBMISSIONS: usize = 5;
 const POLLS: usize = 150;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -53,6 +56,9 @@ pub(crate) struct Digests {
     pub parts: BTreeMap<String, String>,
     /// Stored rows that were read.
     pub rows: u64,
+    /// Of a sharded history: a hash for each slot that the server held all the time.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub slots: BTreeMap<Slot, String>,
 }
 
 /// A hash of rows in any order, since each kind of store has its own.
@@ -112,7 +118,7 @@ async fn of_state(reader: StateReader, store: &dyn Store, hash: [u8; 32]) -> io:
         let mut parts = of_tables(&loaded, "in the store");
         parts.extend(reader.read(|r| of_tables(&r.state, "in memory")));
         parts.insert(WRITES.to_owned(), blake3::Hash::from_bytes(hash).to_string());
-        Digests { parts, rows }
+        Digests { parts, rows, ..Digests::default() }
     });
     Ok(digests.await?)
 }
@@ -130,18 +136,43 @@ fn of_tables(state: &State, place: &str) -> BTreeMap<String, String> {
 async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, StoreError> {
     let _pin = ctx.store.upkeep().pin().await;
     let removals = ctx.setup.state.read(|r| Removals::of(&r.state));
+    let (own, shards) = (Holder::of(ctx), ctx.setup.state.read(|r| r.state.shards().clone()));
+    let everywhere = if shards.is_sharded() { Slots::NONE } else { Slots::ALL };
+    // The holders of a slot that was lost may have different remains of it.
+    let mut held = own.held().await - everywhere - shards.incomplete;
+    let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
     let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));
     let (mut sum, mut rows) = (RowSum::default(), 0);
     while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
         after = Some(last);
-        for row in page {
-            if let Some(row) = removals.comparable(row)? {
-                sum.add(&row);
-                rows += 1;
+        let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
+        let page = page.collect::<Result<Vec<Row>, _>>()?;
+        rows += page.len() as u64;
+        // Index rows follow the row that they refer to.
+        let mut slots = Vec::new();
+        for row in page.iter().take_while(|_| !held.is_empty()) {
+            match row.table {
+                Table::History => slots = slots_of(row)?,
+                Table::Exports => slots.clear(),
+                _ => {}
             }
+            slots.iter().for_each(|slot| sums.entry(*slot).or_default().add(row));
         }
+        filter_page(&*ctx.store, everywhere, true, page).await?.iter().for_each(|row| sum.add(row));
     }
-    Ok(Digests { parts: BTreeMap::from([(HISTORY.to_owned(), sum.hex())]), rows })
+    held = held & own.held().await;
+    let slots = held.iter().map(|slot| (slot, sums.entry(slot).or_default().hex())).collect();
+    Ok(Digests { parts: BTreeMap::from([(HISTORY.to_owned(), sum.hex())]), rows, slots })
+}
+
+/// The slots in which a row of history has messages.
+fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
+    let unreadable = |error| StoreError::Corrupt(format!("the history holds {error}"));
+    let (conversation, first) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+    let (runs, _) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
+    let count: u64 = runs.iter().map(|run| run.count()).sum();
+    let seqs = (first, first.saturating_add(count.saturating_sub(1)));
+    Ok(ranges(seqs).map(|(seq, _)| slot_of(conversation, seq)).collect())
 }
 
 pub(crate) async fn answer(ctx: &ServerContext, question: Question) -> io::Result<Digests> {

@@ -44,8 +44,7 @@ enum Check {
 }
 
 impl Integrity {
-    /// Notes that an entry cannot be applied, and returns the error that stops the node. The entry
-    /// is not skipped: servers that can apply it would have another state.
+    /// Notes that an entry cannot be applied, and returns the error that stops the node.
     pub(super) fn poisoned(&self, why: String) -> StoreError {
         lock(&self.0).poison = Some(why.clone());
         StoreError::Corrupt(why)
@@ -57,10 +56,15 @@ impl Integrity {
         index: u64,
         apply: impl FnOnce() -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        // The state may be half changed then. The node stops, so none of that is stored.
+        // The state may be half changed then. None of that is stored.
         catch_unwind(AssertUnwindSafe(apply)).unwrap_or_else(|_| {
             Err(self.poisoned(format!("entry {index} of the log hits a bug in this program")))
         })
+    }
+
+    /// The entry is quarantined, and apply goes on.
+    pub(super) fn clear_poison(&self) {
+        lock(&self.0).poison = None;
     }
 
     pub(super) fn poison(&self) -> Option<String> {

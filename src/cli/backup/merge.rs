@@ -1,0 +1,47 @@
+//! `rustchat backup merge`: adds the messages of backups to a stopped server that lacks them.
+
+use super::create::{node_id_at, open_stopped};
+use super::{about, open, print_line, verify};
+use crate::cli::outcome::{Failure, Outcome};
+use crate::cli::owner::KeepOwner;
+use crate::cli::place::PlaceArgs;
+use crate::cli::wait_for;
+use crate::server::backup::{Checked, Merge, Merged};
+use crate::store::Store;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+pub(super) fn run(files: &[PathBuf], args: &PlaceArgs) -> Outcome {
+    let place = args.find()?;
+    let _owner = KeepOwner::of_data(&place);
+    let node_id = node_id_at(&place)?;
+    let backups = files.iter().map(|file| Ok((file.clone(), verify(file)?)));
+    let backups = backups.collect::<Result<Vec<_>, Failure>>()?;
+    wait_for(async {
+        let store = open_stopped(&place, node_id).await?;
+        let into = Arc::clone(&store);
+        let merged = spawn_blocking(move || merge(into, &backups)).await;
+        let closed = store.close().await;
+        let Merged { added, missing } = merged.map_err(std::io::Error::other)??;
+        closed?;
+        print_line(&format!("added {added} messages to server {node_id}"))?;
+        if missing == 0 {
+            return print_line("the history is whole");
+        }
+        print_line(&format!(
+            "{missing} messages are still missing: merge any other backup before other servers join"
+        ))
+    })
+}
+
+fn merge(store: Arc<dyn Store>, backups: &[(PathBuf, Checked)]) -> Result<Merged, Failure> {
+    let mut merge = Merge::begin(store)?;
+    for (file, checked) in backups {
+        merge.accepts(&checked.head).map_err(|why| about(file, why))?;
+    }
+    for (file, _) in backups {
+        merge.add(open(file)?).map_err(|why| about(file, why))?;
+    }
+    Ok(merge.finish()?)
+}

@@ -1,0 +1,107 @@
+//! What the remaining servers hold of a sharded history, and how it is brought together.
+
+use super::plan::Plan;
+use crate::chat::command::Command;
+use crate::chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
+use crate::cli::{shell, store};
+use crate::store::check::Survey;
+use serde::{Deserialize, Serialize};
+
+/// A server's part of a sharded history.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct HeldHistory {
+    /// The cluster's messages in each slot, as far as the server has applied them.
+    pub messages: Vec<u64>,
+    /// The slots that it holds at the end of its log.
+    pub slots: Vec<Slot>,
+}
+
+impl HeldHistory {
+    /// `None` if the history is not sharded.
+    pub(super) fn of(survey: &Survey) -> Option<Self> {
+        let mut shards = survey.state.shards().clone();
+        let pending = survey.entries.iter().filter(|e| Some(e.id) > survey.checkpoint.applied);
+        for command in pending.flat_map(|entry| store::commands(entry).unwrap_or_default().1) {
+            if let Command::Shards(command) = command {
+                shards.apply(&command);
+            }
+        }
+        let mut messages = vec![0; SLOTS];
+        for (id, last, space) in survey.state.histories() {
+            for (from, to) in ranges((space.removed_upto + 1, last)) {
+                messages[usize::from(slot_of(id, from))] += to - from + 1;
+            }
+        }
+        let slots = shards.held_by(survey.identity.raft_id).iter().collect();
+        shards.is_sharded().then_some(Self { messages, slots })
+    }
+
+    /// The size of these slots, for people.
+    pub(super) fn describe(&self, slots: Slots) -> String {
+        let sum = |slots: Slots| {
+            let counts = slots.iter().filter_map(|slot| self.messages.get(usize::from(slot)));
+            counts.copied().fold(0, u64::saturating_add)
+        };
+        format!("{} of {SLOTS} slots ({} of {} messages)", slots.len(), sum(slots), sum(Slots::ALL))
+    }
+}
+
+pub(super) fn held(plan: &Plan) -> Slots {
+    plan.history.as_ref().map_or(Slots::ALL, |history| history.slots.iter().copied().collect())
+}
+
+/// The other servers whose history `best` may need. Those that hold none of its missing slots
+/// count too: they may have been copying them.
+pub(super) fn donors<'a>(plans: &'a [Plan], best: &Plan) -> Vec<&'a Plan> {
+    let is_other =
+        |plan: &&Plan| plan.generation == best.generation && plan.raft_id != best.raft_id;
+    let has_data = |plan: &&Plan| plan.applied.is_some() && held(best) != Slots::ALL;
+    plans.iter().filter(is_other).filter(has_data).collect()
+}
+
+/// The slots that none of the servers holds.
+pub(super) fn lost(plans: &[Plan], best: &Plan) -> Slots {
+    donors(plans, best).into_iter().fold(!held(best), |lost, plan| lost - held(plan))
+}
+
+pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
+    let Some(history) = &best.history else { return Vec::new() };
+    let (mut all, lost) = (Vec::new(), lost(plans, best));
+    let elsewhere = !held(best) - lost;
+    if !elsewhere.is_empty() {
+        all.push(format!(
+            "{} are only on the other remaining servers: merge their backups before any of them \
+             joins",
+            history.describe(elsewhere)
+        ));
+    }
+    if !lost.is_empty() {
+        all.push(format!(
+            "{} are on none of these servers, and are lost unless you add an earlier backup with \
+             `rustchat backup merge` before other servers join",
+            history.describe(lost)
+        ));
+    }
+    all
+}
+
+/// The commands that bring the other servers' history to `best`, once it is recovered.
+pub(super) fn steps(plans: &[Plan], best: &Plan) -> Vec<String> {
+    let (mut steps, mut files) = (Vec::new(), Vec::new());
+    for plan in donors(plans, best) {
+        let file = shell::word(&format!("n{}.backup", plan.id));
+        let mut options = plan.shell_options();
+        // Without either option, `backup create` would ask a running server.
+        if !plan.options.iter().any(|word| word == "--data" || word == "--store") {
+            options += if plan.store == "embedded" { "--data DIR " } else { "--store URL " };
+        }
+        let command = format!("rustchat backup create {options}--out {file}");
+        steps.push(format!("then on server {}: {command}", plan.id));
+        files.push(file);
+    }
+    if !files.is_empty() {
+        let command = format!("rustchat backup merge {}{}", best.shell_options(), files.join(" "));
+        steps.push(format!("then on server {}, with these files there: {command}", best.id));
+    }
+    steps
+}

@@ -1,0 +1,90 @@
+//! Lets the application provide the history for a snapshot, because the leader's store may have
+//! other parts of it than the receiver needs.
+
+use super::context::node_id_of;
+use super::leader_transfer;
+use super::node::Node;
+use crate::limits;
+use crate::store::{HistoryPin, Store, StoreError};
+use crate::wire::peer::export::ExportPlace;
+use crate::wire::record::{Checkpoint, Row};
+use async_trait::async_trait;
+use std::sync::Arc;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SourceError {
+    /// This node's own store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// A later attempt may succeed.
+    #[error("{0}")]
+    NotNow(String),
+}
+
+#[async_trait]
+pub(crate) trait SnapshotSource: Send + Sync {
+    /// The current snapshot for the member with this Raft ID.
+    async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError>;
+}
+
+pub(crate) struct OutgoingSnapshot {
+    pub checkpoint: Checkpoint,
+    pub state: Vec<Row>,
+    pub history: Box<dyn HistoryPages>,
+}
+
+/// History up to a checkpoint, in the order of [`Store::export`].
+#[async_trait]
+pub(crate) trait HistoryPages: Send {
+    /// Called first. The receiver has applied this log index, and needs the rows behind `after`.
+    async fn start(&mut self, applied: u64, after: Option<ExportPlace>) -> Result<(), SourceError>;
+
+    /// The next page; `None` after the last.
+    async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError>;
+}
+
+/// All history of one store.
+pub(super) struct StoredHistory {
+    store: Arc<dyn Store>,
+    after: Option<ExportPlace>,
+    upto: u64,
+    _pin: HistoryPin,
+}
+
+impl StoredHistory {
+    pub(super) fn new(store: Arc<dyn Store>, pin: HistoryPin, upto: u64) -> Self {
+        Self { store, after: None, upto, _pin: pin }
+    }
+}
+
+#[async_trait]
+impl HistoryPages for StoredHistory {
+    async fn start(&mut self, _: u64, after: Option<ExportPlace>) -> Result<(), SourceError> {
+        self.after = after;
+        Ok(())
+    }
+
+    async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {
+        let page = self.store.export(self.after, self.upto, limits::SNAPSHOT_PAGE).await?;
+        let Some((rows, last)) = page else { return Ok(None) };
+        self.after = Some(last);
+        Ok(Some(rows))
+    }
+}
+
+impl Node {
+    /// Only the first call counts. Before it, the node sends no snapshot of a sharded history.
+    pub(crate) fn set_snapshot_source(&self, source: Box<dyn SnapshotSource>) {
+        drop(self.inner.ctx.snapshot_source.set(source));
+    }
+
+    /// Transfers leadership to a voter that can send what this node cannot. Unlike an order, it
+    /// needs no committed entry of this term, which may depend on the member that is behind.
+    pub(crate) async fn yield_to(&self, node_id: u32) {
+        let ctx = &self.inner.ctx;
+        let to = ctx.live().into_iter().find(|id| node_id_of(*id) == node_id);
+        if let Some((raft, to)) = ctx.raft().zip(to) {
+            leader_transfer::transfer_to(ctx, raft, to).await;
+        }
+    }
+}

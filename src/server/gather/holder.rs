@@ -1,0 +1,141 @@
+//! Reads pages of this server's history, and keeps it pinned for the servers that ask for them.
+
+use crate::chat::shards::Slots;
+use crate::chat::state::State;
+use crate::limits;
+use crate::raft::node::Node;
+use crate::raft::{PeerRequest, Topic};
+use crate::server::context::{ServerContext, lock};
+use crate::server::replica::StateReader;
+use crate::store::shards::filter_page;
+use crate::store::{HistoryPin, Store, StoreError};
+use crate::wire::peer::export::{ExportPage, ExportRange, ExportRequest};
+use futures::{StreamExt, stream};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+/// A server that dies during a backup holds up retention on the others for this long.
+pub(super) const LEASE: Duration = Duration::from_secs(20);
+/// Snapshots and backups that may run in a cluster at once.
+const LEASES: usize = 256;
+/// Requests that are answered at once. Each holds a page in memory.
+const REQUESTS: usize = 16;
+
+struct Lease {
+    /// Shared with the reads in progress.
+    pin: Arc<HistoryPin>,
+    /// No more messages than these were removed before the pin.
+    removed: u64,
+    renewed: Instant,
+}
+
+type Leases = Mutex<BTreeMap<u64, Lease>>;
+
+/// This server, as one of the holders of the history.
+#[derive(Clone)]
+pub(crate) struct Holder {
+    pub node: Node,
+    pub store: Arc<dyn Store>,
+    pub state: StateReader,
+}
+
+/// Number of messages that retention has cut off. It never falls, so of two states with the same
+/// number neither has cut off anything that the other has.
+pub(super) fn removed(state: &State) -> u64 {
+    state.histories().fold(0, |sum, (.., space)| sum.saturating_add(space.removed_upto))
+}
+
+impl Holder {
+    pub(crate) fn of(ctx: &ServerContext) -> Self {
+        let (store, state) = (Arc::clone(&ctx.store), ctx.setup.state.clone());
+        Self { node: ctx.node.clone(), store, state }
+    }
+
+    /// The slots that the store holds. It gets a snapshot before the state does, hence the wait.
+    pub(crate) async fn held(&self) -> Slots {
+        let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
+        if self.state.read(|r| r.applied) < stored
+            && !self.node.wait_applied(stored, limits::READ_TIME).await
+        {
+            return Slots::NONE;
+        }
+        self.state.read(|r| r.state.shards().held_by(self.node.raft_id()))
+    }
+
+    /// Reads a page. The history must be pinned, and the range applied.
+    pub(super) async fn page(
+        &self,
+        range: ExportRange,
+        with_common: bool,
+    ) -> Result<ExportPage, StoreError> {
+        let before = range.slots & self.held().await;
+        if before.is_empty() && !with_common {
+            return Ok(ExportPage::default());
+        }
+        let page = self.store.export(range.after, range.upto, limits::SNAPSHOT_PAGE).await?;
+        let (rows, last) = page.unzip();
+        let rows =
+            filter_page(&*self.store, range.slots, with_common, rows.unwrap_or_default()).await?;
+        Ok(ExportPage { slots: before & self.held().await, rows, last, ..ExportPage::default() })
+    }
+
+    pub(super) async fn serve(self) {
+        let (leases, mut requests) = (Leases::default(), self.node.requests(Topic::Export));
+        let answer = stream::poll_fn(|cx| requests.poll_recv(cx))
+            .for_each_concurrent(REQUESTS, |request| self.answer(&leases, request));
+        let expire = async {
+            loop {
+                sleep(LEASE / 4).await;
+                lock(&leases).retain(|_, lease| lease.renewed.elapsed() < LEASE);
+            }
+        };
+        tokio::select! {
+            () = answer => {}
+            () = expire => {}
+        }
+    }
+
+    /// A request that is dropped makes its server ask another holder.
+    async fn answer(&self, leases: &Leases, request: PeerRequest) {
+        let Ok(asked) = ExportRequest::decode(request.payload.clone()) else { return };
+        if asked.release {
+            lock(leases).remove(&asked.lease);
+            return request.answer(ExportPage::default().encode());
+        }
+        let Some((_pin, removed)) = self.renew(leases, asked.lease).await else { return };
+        let mut page = ExportPage::default();
+        if let Some(range) = asked.range {
+            if removed > range.removed
+                || !self.node.wait_applied(range.upto, limits::READ_TIME).await
+            {
+                return;
+            }
+            match self.page(range, false).await {
+                Ok(read) => page = read,
+                Err(error) => {
+                    tracing::warn!(%error, "cannot read the history for another server");
+                    return;
+                }
+            }
+        }
+        request.answer(ExportPage { applied: self.state.read(|r| r.applied), ..page }.encode());
+    }
+
+    /// Returns the pin of a lease and [`Lease::removed`]; `None` if there are too many leases.
+    async fn renew(&self, leases: &Leases, id: u64) -> Option<(Arc<HistoryPin>, u64)> {
+        if !lock(leases).contains_key(&id) {
+            let pin = Arc::new(self.store.upkeep().pin().await);
+            let removed = self.state.read(|r| removed(&r.state));
+            let mut leases = lock(leases);
+            if leases.len() < LEASES {
+                leases.entry(id).or_insert(Lease { pin, removed, renewed: Instant::now() });
+            }
+        }
+        let mut leases = lock(leases);
+        let lease = leases.get_mut(&id)?;
+        lease.renewed = Instant::now();
+        Some((Arc::clone(&lease.pin), lease.removed))
+    }
+}

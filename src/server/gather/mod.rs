@@ -1,0 +1,27 @@
+//! Reads the history at one log index from all servers that hold parts of it, for snapshots and
+//! backups.
+//!
+//! ```text
+//! view       the state at one index, and pins on all servers that keep its history readable
+//! merger     the pages of several holders → one sequence in the order of the log
+//! holder     answers the requests of other servers
+//! snapshots  what a member gets that the log cannot bring up to date
+//! ```
+
+mod holder;
+mod merger;
+mod snapshots;
+mod view;
+
+pub(super) use holder::Holder;
+pub(super) use merger::{GatherError, Merger};
+pub(super) use view::{Pinned, View};
+
+use super::context::ServerContext;
+use std::sync::Arc;
+
+/// Provides the node's snapshots and answers the other servers, until this one stops.
+pub(super) async fn run(ctx: Arc<ServerContext>) {
+    ctx.node.set_snapshot_source(Box::new(snapshots::Snapshots(Arc::downgrade(&ctx))));
+    ctx.stop.run_until_cancelled(Holder::of(&ctx).serve()).await;
+}

@@ -1,0 +1,134 @@
+//! The state at one log index, with pins on all servers that keep its history readable.
+
+use super::holder::{Holder, LEASE, removed};
+use super::merger::Holders;
+use crate::chat::shards::{ShardMap, Slots};
+use crate::chat::state::State;
+use crate::limits;
+use crate::raft::Topic;
+use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::{HistoryPin, StoreError};
+use crate::wire::peer::export::{ExportPage, ExportPlace, ExportRange, ExportRequest};
+use crate::wire::stored;
+use futures::future::join_all;
+use std::cmp::Reverse;
+use std::time::Duration;
+use tokio::time::sleep;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+/// Deadline for a page. Its holder may first have to apply the log.
+const PAGE_TIME: Duration = Duration::from_secs(15);
+/// Deadline for a lease, short enough that a silent server does not make the others' expire.
+const LEASE_TIME: Duration = Duration::from_secs(3);
+
+pub(crate) struct View {
+    pub checkpoint: Checkpoint,
+    pub state: Vec<Row>,
+    pub shards: ShardMap,
+    pub history: Pinned,
+}
+
+/// The history of a [`View`], on this server and the others.
+pub(crate) struct Pinned {
+    own: Holder,
+    lease: u64,
+    upto: u64,
+    removed: u64,
+    /// Raft ID of a server that is known to be behind.
+    pub(super) except: Option<u64>,
+    _pin: HistoryPin,
+    _renewals: DropGuard,
+}
+
+impl View {
+    /// `None` if the node does not run.
+    pub(crate) async fn open(own: Holder) -> Option<Self> {
+        let (lease, ended) = (rand::random(), CancellationToken::new());
+        let request = ExportRequest { lease, ..ExportRequest::default() };
+        let (_pin, _renewals) = (own.store.upkeep().pin().await, ended.clone().drop_guard());
+        tokio::spawn(renew(own.clone(), request, ended));
+        // The state must have every cut that a server has carried out before it was pinned.
+        if let Some(applied) = ask_all(&own, request).await {
+            own.node.wait_applied(applied, limits::READ_TIME).await;
+        }
+        let (checkpoint, state) = own.node.state().await?;
+        let (upto, mut part) = (checkpoint.applied?.index, State::default());
+        for row in &state {
+            if matches!(row.table, Table::Conversations | Table::Rooms | Table::Shards) {
+                part.load(stored::write_of(row).ok()?);
+            }
+        }
+        let (removed, shards) = (removed(&part), part.shards().clone());
+        let history = Pinned { own, lease, upto, removed, except: None, _pin, _renewals };
+        Some(Self { checkpoint, state, shards, history })
+    }
+}
+
+/// Renews the leases independently of the pages, because a backup's reader may be slow.
+async fn renew(own: Holder, request: ExportRequest, ended: CancellationToken) {
+    let keep = async {
+        while ended.run_until_cancelled(sleep(LEASE / 4)).await.is_some() {
+            ask_all(&own, request).await;
+        }
+        ask_all(&own, ExportRequest { release: true, ..request }).await;
+    };
+    tokio::select! {
+        () = keep => {}
+        _ = own.node.stopping() => {}
+    }
+}
+
+/// Asks the other servers if the history is sharded. Returns the highest applied index.
+async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
+    if !own.state.read(|r| r.state.shards().is_sharded()) {
+        return None;
+    }
+    let asked = own.node.askable().into_iter().map(|(id, _)| ask(own, id, request, LEASE_TIME));
+    join_all(asked).await.into_iter().flatten().map(|page| page.applied).max()
+}
+
+async fn ask(
+    own: &Holder,
+    node_id: u32,
+    request: ExportRequest,
+    deadline: Duration,
+) -> Option<ExportPage> {
+    let answer = own.node.ask(node_id, Topic::Export, request.encode(), deadline).await;
+    ExportPage::decode(answer.ok()?).ok()
+}
+
+impl Pinned {
+    const fn range(&self, slots: Slots, after: Option<ExportPlace>) -> ExportRange {
+        ExportRange { slots, after, upto: self.upto, removed: self.removed }
+    }
+}
+
+impl Holders for Pinned {
+    fn others(&self, slots: Slots) -> Vec<u32> {
+        let shards = self.own.state.read(|r| r.state.shards().clone());
+        let mut others = self.own.node.askable();
+        others.retain(|(_, id)| Some(*id) != self.except && shards.server(*id).is_some());
+        others.sort_by_key(|(_, id)| Reverse((shards.held_by(*id) & slots).len()));
+        others.into_iter().map(|(node_id, _)| node_id).collect()
+    }
+
+    async fn own_page(
+        &self,
+        slots: Slots,
+        after: Option<ExportPlace>,
+        with_common: bool,
+    ) -> Result<ExportPage, StoreError> {
+        self.own.page(self.range(slots, after), with_common).await
+    }
+
+    async fn page_of(
+        &self,
+        node_id: u32,
+        slots: Slots,
+        after: Option<ExportPlace>,
+    ) -> Option<ExportPage> {
+        let range = Some(self.range(slots, after));
+        let request = ExportRequest { lease: self.lease, release: false, range };
+        ask(&self.own, node_id, request, PAGE_TIME).await
+    }
+}

@@ -1,0 +1,83 @@
+//! A server that the log cannot bring up to date gets exactly its part of the history, also from a
+//! leader that holds none of it.
+
+use super::{History, SOON, Sharded};
+use crate::harness::{Stores, over_every_store, wait_until};
+use rustchat::chat::shards::slot_of;
+
+over_every_store!(a_leader_gathers_what_it_does_not_hold);
+
+const SENT: &str = "sending a snapshot";
+
+fn make_leader(cluster: &Sharded, node_id: u32) {
+    wait_until(SOON, &format!("server {node_id} leads"), || {
+        cluster.rustchat(&["leader", "transfer", &node_id.to_string()]);
+        cluster.agreed().filter(|leader| leader.seat == node_id)
+    });
+}
+
+/// Waits until all running servers have applied the same entries.
+pub fn caught_up(cluster: &Sharded) {
+    wait_until(SOON, "all servers have caught up", || {
+        let all = cluster.running().into_iter().map(|id| Some(cluster.status_of(id)?.applied));
+        let all: Vec<u64> = all.collect::<Option<_>>()?;
+        (all.iter().min() == all.iter().max()).then_some(())
+    });
+}
+
+/// Server 1 holds everything, 2 and 3 a half each. Server 2 is down, and server 3 leads with a log
+/// that begins too late for it.
+fn with_a_holder_behind(stores: Stores) -> (Sharded, History) {
+    let small_log = [("snapshot_log_bytes", "65536")];
+    let mut cluster = Sharded::start_with(stores.setup(), &[9, 1, 1, 0, 0], 2, &small_log);
+    assert_eq!(cluster.part(1).held.len(), 256);
+    let mut history = History::fill(&cluster, 16, 3);
+    make_leader(&cluster, 1);
+    caught_up(&cluster);
+    cluster.kill(2);
+    cluster.kill(3);
+    history.delete_oldest(&cluster, 1);
+    for _ in 0..3 {
+        let before = wait_until(SOON, "a status", || cluster.status_of(1)).applied;
+        wait_until(SOON, "another snapshot", || {
+            history.write(&cluster, 1, 25);
+            cluster.status_of(1).filter(|status| status.snapshot_index > before)
+        });
+    }
+    wait_until(SOON, "the log is purged", || cluster.log(1).find("the log is purged"));
+    make_leader(&cluster, 1);
+    cluster.up(3);
+    caught_up(&cluster);
+    assert!(cluster.log(1).contains(SENT));
+    make_leader(&cluster, 3);
+    (cluster, history)
+}
+
+fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
+    let (mut cluster, history) = with_a_holder_behind(stores);
+    cluster.up(2);
+    caught_up(&cluster);
+    assert!(cluster.log(3).contains(SENT));
+    cluster.eventually(&["verify"]);
+    cluster.kill(1);
+    history.check(&cluster, 2);
+    for node_id in [2, 3] {
+        let held = cluster.part(node_id).held;
+        let stored = cluster.stop_and_dump(node_id);
+        for (key, _) in history.messages.iter().filter(|(_, (_, body))| body.has_content()) {
+            let is_held = held.contains(slot_of(key.0, key.1));
+            assert_eq!(stored.contains_key(key), is_held, "{key:?} on server {node_id}");
+        }
+    }
+}
+
+#[test]
+fn the_last_holder_gets_a_leader_that_has_the_log() {
+    let (mut cluster, history) = with_a_holder_behind(Stores::Embedded);
+    cluster.lose_disk(1);
+    // Nothing can be committed without server 2 then.
+    cluster.kill(5);
+    cluster.up(2);
+    caught_up(&cluster);
+    history.check(&cluster, 2);
+}
