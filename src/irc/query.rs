@@ -24,7 +24,7 @@ pub(crate) struct Answer {
     pub seqs: Vec<(ConversationId, u64)>,
     /// In order of seq, one for each message.
     pub runs: Vec<Run>,
-    /// There are none, because the servers that hold them do not answer.
+    /// Some or all are missing, because the servers that hold them do not answer.
     pub is_unavailable: bool,
 }
 

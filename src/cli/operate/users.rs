@@ -94,10 +94,16 @@ async fn export(who: &NamedArgs) -> Result<(), AdminReply> {
     for (kind, key) in [("device", "devices"), ("conversation", "conversations")] {
         print_all(kind, &mut pages(&who.call.admin, &path(who, key), key).await?)?;
     }
+    let mut is_incomplete = false;
     each_page(who, "export", |page| {
+        is_incomplete |= page["incomplete"] == true;
         page["messages"].as_array_mut().map_or(Ok(()), |messages| print_all("message", messages))
     })
-    .await
+    .await?;
+    if is_incomplete {
+        warn("messages may be missing, because history was lost: see `rustchat backup merge`");
+    }
+    Ok(())
 }
 
 async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminReply> {
@@ -105,10 +111,11 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
     if !yes {
         confirm(who.name.as_str(), messages).await.map_err(AdminReply::Failed)?;
     }
-    let (mut deleted, mut kept_in) = (0, BTreeSet::new());
+    let (mut deleted, mut kept_in, mut is_incomplete) = (0, BTreeSet::new(), false);
     if messages {
         each_page(who, "erase", |page| {
             deleted += page["deleted"].as_u64().unwrap_or_default();
+            is_incomplete |= page["incomplete"] == true;
             let places = page["kept_in"].as_array().into_iter().flatten();
             kept_in.extend(places.filter_map(Value::as_str).map(str::to_owned));
             if !page["next"].is_null() {
@@ -121,6 +128,10 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
     let mut answer = order(who, json!({ "order": "delete" })).await?;
     for place in &kept_in {
         warn(&format!("the messages to {place} stay: only the other cluster can delete them"));
+    }
+    if is_incomplete {
+        warn("lost messages were not deleted: `rustchat backup merge` would bring them back");
+        answer["incomplete"] = true.into();
     }
     let fate =
         if messages { format!("messages deleted: {deleted}") } else { "the messages stay".into() };

@@ -90,13 +90,16 @@ impl Translator {
         let Some(answer) = self.read(Query::History(selection)) else { return };
         if answer.is_unavailable {
             let params = ["CHATHISTORY", "MESSAGE_ERROR", "*", target];
-            let text = "The servers that hold these messages are down: try again later";
-            return self.out.reply(self.fail(&params, text));
+            return self.out.reply(self.unavailable(&params));
         }
         let batch = self.begin_batch(&["chathistory", target]);
         for run in answer.runs.into_iter().rev() {
             self.news.push_front(News::Fetched(run, batch));
         }
+    }
+
+    pub(super) fn unavailable(&self, params: &[&str]) -> Line {
+        self.fail(params, "The servers that hold these messages are down: try again later")
     }
 
     pub(super) fn tell_fetched(&mut self, state: &State, run: &Run, batch: Option<u64>) {

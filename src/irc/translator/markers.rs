@@ -43,6 +43,9 @@ impl Translator {
             return;
         };
         let Some(answer) = self.read(Query::SeqAtTime(id, time)) else { return };
+        if answer.is_unavailable {
+            return self.out.reply(self.unavailable(&["MARKREAD", "INTERNAL_ERROR", target]));
+        }
         let mark =
             |(conversation, read)| MarkEntry { conversation, user: None, delivered: read, read };
         self.send(ClientMsg::Mark(answer.seqs.into_iter().map(mark).collect()));

@@ -55,7 +55,12 @@ impl Translator {
         let devices = shared.into_iter().flat_map(password_devices).chain([self.device]);
         let positions = devices.filter_map(|id| Some(state.device(id)?.row.replayed));
         match positions.filter(|index| (1..=view.applied).contains(index)).max() {
-            Some(index) => Some(self.read(Query::SeqsAt(index))?.seqs),
+            Some(index) => {
+                let answer = self.read(Query::SeqsAt(index))?;
+                // The position stays, so that the next login replays what this one cannot.
+                self.keepalive.confirms = !answer.is_unavailable;
+                Some(answer.seqs)
+            }
             None => {
                 // A new device gets what its user has not read, and everything from now on.
                 self.actions.push(Action::Replayed(self.device, view.applied));

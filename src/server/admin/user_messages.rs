@@ -35,6 +35,8 @@ struct Scan<'a> {
     /// The conversations that are left, each with the first and last seq that is left.
     left: VecDeque<(ConversationId, u64, u64)>,
     until: Instant,
+    /// Some messages were lost, so their senders are unknown.
+    is_incomplete: bool,
 }
 
 impl<'a> Scan<'a> {
@@ -51,7 +53,7 @@ impl<'a> Scan<'a> {
                 |id| (id, if id == first { seq } else { 1 }, r.state.last_seq(id).unwrap_or(0));
             r.state.ever_in(user).range(first..).copied().map(range).collect()
         });
-        Ok(Self { ctx, left, until: Instant::now() + REQUEST_TIME })
+        Ok(Self { ctx, left, until: Instant::now() + REQUEST_TIME, is_incomplete: false })
     }
 
     /// The next messages, of all senders. `None` at the end, or when the time is up.
@@ -61,6 +63,7 @@ impl<'a> Scan<'a> {
         let from = from.max(self.ctx.setup.state.read(|r| r.state.removed_upto(id)) + 1);
         let to = last.min(from.saturating_add(BATCH - 1));
         let runs = if from <= to { runs(self.ctx, id, from, to).await? } else { Vec::new() };
+        self.is_incomplete |= runs.iter().any(is_lost);
         let reached = runs.last().map_or(to, Run::last_seq);
         self.left.pop_front();
         if reached < last {
@@ -108,9 +111,9 @@ pub(super) async fn export(
     user: UserId,
     after: Option<&str>,
 ) -> Result<Value, AdminError> {
-    let answer = |messages: Vec<Value>, next: Option<String>| {
+    let answer = |messages: Vec<Value>, next: Option<String>, incomplete: bool| {
         let text = format!("messages read: {}", messages.len());
-        json!({ "messages": messages, "next": next, "text": text })
+        json!({ "incomplete": incomplete, "messages": messages, "next": next, "text": text })
     };
     let (mut scan, mut messages, mut bytes) = (Scan::new(ctx, user, after)?, Vec::new(), 0);
     while let Some((id, runs)) = scan.read().await? {
@@ -118,7 +121,11 @@ pub(super) async fn export(
         for run in runs.iter().filter(|run| is_direct || run.sender == user) {
             for (offset, body) in (0..).zip(&run.bodies) {
                 if bytes >= ANSWER_BYTES {
-                    return Ok(answer(messages, Some(place(id, run.first_seq + offset))));
+                    return Ok(answer(
+                        messages,
+                        Some(place(id, run.first_seq + offset)),
+                        scan.is_incomplete,
+                    ));
                 }
                 let message = ctx.setup.state.read(|r| message(&r.state, run, offset, body));
                 bytes += printable_json(&message.to_string()).len();
@@ -126,7 +133,7 @@ pub(super) async fn export(
             }
         }
     }
-    Ok(answer(messages, scan.next_place()))
+    Ok(answer(messages, scan.next_place(), scan.is_incomplete))
 }
 
 fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
@@ -187,7 +194,13 @@ pub(super) async fn erase(
             .await?;
     }
     let text = format!("messages deleted: {deleted}");
-    Ok(json!({ "deleted": deleted, "kept_in": kept_in, "next": scan.next_place(), "text": text }))
+    Ok(json!({
+        "deleted": deleted,
+        "incomplete": scan.is_incomplete,
+        "kept_in": kept_in,
+        "next": scan.next_place(),
+        "text": text,
+    }))
 }
 
 /// The user's messages, edits and reactions that still have their content. Notes come from no device.

@@ -55,7 +55,7 @@ async fn read(
             for (id, joined) in conversations(state, user) {
                 match readable(id).last_where(|_, index| index <= position).await {
                     // The client gets what its user has not read, once a holder is back.
-                    Err(HistoryError::NoHolder) => {}
+                    Err(HistoryError::NoHolder) => answer.is_unavailable = true,
                     seq => answer.seqs.push((id, seq?.max(joined))),
                 }
             }
@@ -143,7 +143,8 @@ impl Readable<'_> {
 
     /// The last seq whose time and log index are early enough, or the one before `first`.
     async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, HistoryError> {
-        // Most searches end at the last message, so that is tried first.
+        // Goes back from the last message in doubling steps: most searches end near it, and older
+        // ranges may be on servers that are down.
         let (mut low, mut high, mut probe) = (self.first - 1, self.last, self.last);
         while low < high {
             // A message that is not in the store yet is new.
@@ -151,7 +152,7 @@ impl Readable<'_> {
                 Some((run, index)) if is_early(run.at_ms, *index) => low = probe,
                 _ => high = probe - 1,
             }
-            probe = (low + high).div_ceil(2);
+            probe = (low + high).div_ceil(2).max(high.saturating_sub(self.last - high));
         }
         Ok(low)
     }

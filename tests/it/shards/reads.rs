@@ -19,6 +19,7 @@ use std::net::SocketAddr;
 const CAPACITIES: &[u32] = &[1, 1, 0];
 const EMPTY: u32 = 3;
 const PASSWORD: &str = "the password of alice";
+const CAPS: &str = "batch draft/chathistory draft/read-marker server-time";
 
 /// A new device of alice at [`EMPTY`], which is pushed all messages.
 fn new_device(cluster: &Sharded, history: &History) -> Raw {
@@ -122,7 +123,7 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
     assert_eq!(ask(&mut raw, &by_id(room, unknown)), Err(Refusal::NoSuchMessage));
     assert!(matches!(resend(&cluster, &history, room), Outcome::Committed { first_seq: 2, .. }));
 
-    let mut irc = Irc::log_in(irc, "alice", PASSWORD, "batch draft/chathistory server-time");
+    let mut irc = Irc::log_in(irc, "alice", PASSWORD, CAPS);
     irc.expect(" 376 ");
     irc.send(&format!("CHATHISTORY LATEST #r{:03} * 10", (at + 1) % 16));
     assert_eq!(said(&irc.until("BATCH -")).len(), 2);
@@ -169,9 +170,13 @@ fn without_a_holder_clients_stay_write_and_catch_up_later() {
     let reachable = history.rooms.iter().filter(|room| cluster.holders(**room, 1) == [2]);
     assert_eq!(texts(&found).0.lines().count(), 2 * reachable.count());
     assert!(ends(&alice.command("export", &[&name]), 75).contains("are down"));
-    let mut irc = Irc::log_in(irc, "alice", PASSWORD, "batch draft/chathistory server-time");
+    let mut irc = Irc::log_in(irc, "alice", PASSWORD, CAPS);
     irc.expect(" 376 ");
     irc.ask(&format!("CHATHISTORY LATEST {name} * 10"), "FAIL CHATHISTORY MESSAGE_ERROR");
+    irc.ask(
+        &format!("MARKREAD {name} timestamp=2020-01-01T00:00:00.000Z"),
+        "FAIL MARKREAD INTERNAL",
+    );
     irc.ask("PING here", "PONG");
     assert!(matches!(resend(&cluster, &history, down), Outcome::Committed { first_seq: 2, .. }));
     let page = Fetch { request: 1, conversation: down, from: 1, to: 3, current: false };
@@ -216,6 +221,9 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     assert_eq!(resend(&cluster, &history, room), Outcome::Refused(Refusal::NoSuchConversation));
     let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);
     assert!(exported.contains("afterwards") && exported.contains("lost"), "{exported}");
+    assert!(ends(&cluster.rustchat(&["user", "export", "alice"]), 0).contains("history was lost"));
+    let deleted = cluster.rustchat(&["user", "delete", "alice", "--messages", "--yes"]);
+    assert!(ends(&deleted, 0).contains("lost messages were not deleted"));
 }
 
 #[test]

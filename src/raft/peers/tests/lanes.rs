@@ -99,11 +99,11 @@ async fn messages_of_the_log_are_handled_in_order() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_is_sent_only_what_it_knows() {
     let (nodes, gate) = (node_configs(3), Gate::new(|_| false));
-    let start_newer = |node_id| {
-        let newer = move |to| PeerHello { features: PRESENCE, ..hello(node_id, to) };
-        start_saying(node_id, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), Arc::new(newer))
+    let knowing = |node_id, features| {
+        let hello = move |to| PeerHello { features, ..hello(node_id, to) };
+        start_saying(node_id, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), Arc::new(hello))
     };
-    let (one, _two, _older) = (start_newer(1), start_newer(2), start(3, &nodes, gate.clone()));
+    let (one, _two, _older) = (knowing(1, PRESENCE), knowing(2, PRESENCE), knowing(3, 0));
     until_peers(&one, 2, DEADLINE).await;
     let tell = |to| one.send(to, MessageKind::Presence, Bytes::new());
     assert_eq!((tell(3), tell(2)), (Err(CallError::NotConnected), Ok(())));
