@@ -188,6 +188,8 @@ impl State {
     pub(super) fn change_shards(&mut self, changes: &mut Changes, command: &ShardCommand) {
         if self.meta.format >= SHARDS_FORMAT {
             self.shards.apply(command);
+            // The counts were made without the messages that are back.
+            self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });
             changes.shards = self.shards.version > 0;
         }
     }

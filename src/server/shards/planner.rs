@@ -63,9 +63,9 @@ fn servers(map: &ShardMap, survey: &Survey, repair_after: Duration) -> Vec<Holde
 /// A new server gets slots once it has caught up, so that its snapshot has none and they are copied
 /// at a bounded rate. One that has rejoined gets them when it takes its predecessor's place.
 fn may_join(survey: &Survey, raft_id: u64, member: &Member) -> bool {
-    let is_twin = |other: &u64| *other != raft_id && node_id_of(*other) == node_id_of(raft_id);
-    let is_ready = member.is_current && !survey.members.keys().any(is_twin);
-    member.answer.is_some() && (member.is_voter || is_ready)
+    let mut earlier = survey.members.range(..raft_id);
+    let has_predecessor = earlier.any(|(other, _)| node_id_of(*other) == node_id_of(raft_id));
+    member.answer.is_some() && (member.is_voter || member.is_current) && !has_predecessor
 }
 
 /// The servers that get slots. The history has to lie somewhere, so there are fallbacks.

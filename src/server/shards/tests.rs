@@ -117,8 +117,10 @@ fn a_new_server_copies_its_share_and_nothing_else_moves() {
 fn a_server_that_rejoins_gets_the_slots_of_its_predecessor() {
     let mut world = World::new(&[1; 5], 3);
     let before = world.map.held_by(2);
-    world.capacities.remove(&2);
+    world.down.insert(2);
     world.capacities.insert(1002, 1);
+    assert_eq!(world.next(), None, "both vote while the membership changes");
+    world.capacities.remove(&2);
     assert_eq!((world.settle(), world.map.held_by(1002)), (before.len(), before));
 }
 
