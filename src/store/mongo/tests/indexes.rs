@@ -77,6 +77,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         let (store, commands) = watched(database).await;
         if first {
             take_all(&store, sample.secrets()).await;
+            take(&store, sample.shard(Slots::NONE)).await.unwrap();
         }
         take(&store, sample.send(&["one", "two", "three"])).await.unwrap();
         take(&store, sample.read_by_bob(2)).await.unwrap();
