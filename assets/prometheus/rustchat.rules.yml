@@ -189,9 +189,85 @@ groups:
           summary: "{{ $labels.instance }} has other data than the other servers"
           action: "rustchat verify says in what; drain it, then replace its data"
 
+      - alert: RustchatEntryQuarantined
+        expr: increase(rustchat_raft_poison_entries_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has left out a command that no server can apply"
+          action: "rustchat events names the entry; report the bug"
+
       - alert: RustchatPoisonEntry
         expr: rustchat_raft_poison_entry == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has stopped at a log entry that it cannot apply"
           action: "rustchat status names the entry; install a version that can apply it"
+
+      - alert: RustchatHistoryUnreachable
+        expr: min by (job) (rustchat_shard_unreachable_slots) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "a part of the history of {{ $labels.job }} is only on servers that are down"
+          action: "start them; rustchat status shows which"
+
+      - alert: RustchatHistoryLost
+        expr: >
+          max by (job) (rustchat_shard_lost_slots)
+          > max by (job) (max_over_time(rustchat_shard_lost_slots[1d] offset 1h))
+        labels: { severity: critical }
+        annotations:
+          summary: "a part of the history of {{ $labels.job }} has lost all its copies"
+          action: "rustchat status says how much; only a backup has these messages"
+
+      - alert: RustchatCopiesMissing
+        expr: min by (job) (rustchat_shard_missing_copies) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "the history of {{ $labels.job }} has had too few copies for 30 minutes"
+          action: "start or remove the servers that are down; raise move_rate"
+
+      - alert: RustchatLastCopy
+        expr: >
+          rustchat_shard_last_copy_slots > 0 and rustchat_shard_missing_copies > 0
+          and rustchat_shard_copies > 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has the last live copy of some history"
+          action: "keep it running; start the servers that are down"
+
+      - alert: RustchatMoveStuck
+        expr: >
+          rustchat_shard_pending_slots > 0
+          and rate(rustchat_shard_copied_bytes_total[5m]) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has history to copy, but copies nothing"
+          action: "free space on its disk; start the servers that are down"
+
+      - alert: RustchatLogHeldBack
+        expr: rustchat_shard_log_held_for > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "the log of {{ $labels.instance }} grows because server {{ $value }} is down"
+          action: "start that server, or remove it"
+
+      - alert: RustchatCopiesDiffer
+        expr: max by (job) (rustchat_shard_copies) != min by (job) (rustchat_shard_copies)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "the servers of {{ $labels.job }} differ in the setting copies"
+          action: "set the same on all; the highest counts"
+
+      - alert: RustchatNoCapacity
+        expr: max by (job) (rustchat_shard_capacity) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "no running server of {{ $labels.job }} has capacity for the history"
+          action: "set capacity above 0 on the servers that shall hold it"

@@ -419,3 +419,162 @@ tests:
       exp_annotations:
         summary: n1 has stopped at a log entry that it cannot apply
         action: rustchat status names the entry; install a version that can apply it
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_unreachable_slots{job="rustchat",instance="n1"}
+    values: 0x10 9x200
+  alert_rule_test:
+  - eval_time: 5m
+    alertname: RustchatHistoryUnreachable
+  - eval_time: 8m
+    alertname: RustchatHistoryUnreachable
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: critical
+      exp_annotations:
+        summary: a part of the history of rustchat is only on servers that are down
+        action: start them; rustchat status shows which
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_lost_slots{job="rustchat",instance="n1"}
+    values: 3x140 9x200
+  alert_rule_test:
+  - eval_time: 69m
+    alertname: RustchatHistoryLost
+  - eval_time: 72m
+    alertname: RustchatHistoryLost
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: critical
+      exp_annotations:
+        summary: a part of the history of rustchat has lost all its copies
+        action: rustchat status says how much; only a backup has these messages
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_missing_copies{job="rustchat",instance="n1"}
+    values: 0x10 9x200
+  alert_rule_test:
+  - eval_time: 34m
+    alertname: RustchatCopiesMissing
+  - eval_time: 37m
+    alertname: RustchatCopiesMissing
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: the history of rustchat has had too few copies for 30 minutes
+        action: start or remove the servers that are down; raise move_rate
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_last_copy_slots{job="rustchat",instance="n1"}
+    values: 9x210
+  - series: rustchat_shard_missing_copies{job="rustchat",instance="n1"}
+    values: 0x10 9x200
+  - series: rustchat_shard_copies{job="rustchat",instance="n1"}
+    values: 3x210
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: RustchatLastCopy
+  - eval_time: 12m
+    alertname: RustchatLastCopy
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: critical
+      exp_annotations:
+        summary: n1 has the last live copy of some history
+        action: keep it running; start the servers that are down
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_pending_slots{job="rustchat",instance="n1"}
+    values: 0x10 9x200
+  - series: rustchat_shard_copied_bytes_total{job="rustchat",instance="n1"}
+    values: 7x210
+  - series: rustchat_shard_pending_slots{job="rustchat",instance="n2"}
+    values: 9x210
+  - series: rustchat_shard_copied_bytes_total{job="rustchat",instance="n2"}
+    values: 0+9x210
+  alert_rule_test:
+  - eval_time: 19m
+    alertname: RustchatMoveStuck
+  - eval_time: 22m
+    alertname: RustchatMoveStuck
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: n1 has history to copy, but copies nothing
+        action: free space on its disk; start the servers that are down
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_log_held_for{job="rustchat",instance="n1"}
+    values: 0x10 2x200
+  alert_rule_test:
+  - eval_time: 34m
+    alertname: RustchatLogHeldBack
+  - eval_time: 37m
+    alertname: RustchatLogHeldBack
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: the log of n1 grows because server 2 is down
+        action: start that server, or remove it
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_copies{job="rustchat",instance="n1"}
+    values: 3x10 5x200
+  - series: rustchat_shard_copies{job="rustchat",instance="n2"}
+    values: 3x210
+  alert_rule_test:
+  - eval_time: 34m
+    alertname: RustchatCopiesDiffer
+  - eval_time: 37m
+    alertname: RustchatCopiesDiffer
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: the servers of rustchat differ in the setting copies
+        action: set the same on all; the highest counts
+- interval: 30s
+  input_series:
+  - series: rustchat_shard_capacity{job="rustchat",instance="n1"}
+    values: 1x10 0x200
+  - series: rustchat_shard_capacity{job="rustchat",instance="n2"}
+    values: 0x210
+  alert_rule_test:
+  - eval_time: 19m
+    alertname: RustchatNoCapacity
+  - eval_time: 22m
+    alertname: RustchatNoCapacity
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: no running server of rustchat has capacity for the history
+        action: set capacity above 0 on the servers that shall hold it
+- interval: 1m
+  input_series:
+  - series: rustchat_raft_poison_entries_total{job="rustchat",instance="n1"}
+    values: 0x5 1x5
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatEntryQuarantined
+  - eval_time: 8m
+    alertname: RustchatEntryQuarantined
+    exp_alerts:
+    - exp_labels: {severity: warning, job: rustchat, instance: n1}
+      exp_annotations:
+        summary: n1 has left out a command that no server can apply
+        action: rustchat events names the entry; report the bug

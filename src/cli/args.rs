@@ -68,7 +68,13 @@ pub enum Command {
     /// Show the leader, or transfer leadership to another server
     Leader(LeaderArgs),
     /// Move a server's clients and its leadership to other servers before you stop it
-    Drain(DrainArgs),
+    Drain {
+        /// Also if it has the last live copy of some history, which nobody can read once it stops
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        args: DrainArgs,
+    },
     /// Return a drained server to service
     Undrain(DrainArgs),
     /// Show or set who may register: anybody, users with an invitation, or nobody
@@ -315,7 +321,8 @@ pub struct StatusArgs {
     /// Print again every second until interrupted; with --json, one document per line
     #[arg(long, conflicts_with = "wait")]
     pub watch: bool,
-    /// Wait for this condition, then print once: healthy, leader, or applied=N (by every voter)
+    /// Wait for this condition, then print once: healthy, leader, settled (the history has all its
+    /// copies and does not move), or applied=N (by every voter)
     #[arg(long, value_name = "WHAT", value_parser = goal)]
     pub wait: Option<Goal>,
     /// Time limit for --wait; when it is over, the exit code is 75
@@ -328,6 +335,8 @@ pub enum Goal {
     Healthy,
     /// There is a leader with a majority.
     Leader,
+    /// The history has all its copies, on the servers that shall hold them.
+    Settled,
     /// Every voter has applied the log up to this index.
     Applied(u64),
 }
@@ -423,14 +432,17 @@ fn message_id(text: &str) -> Result<MessageId, String> {
     MessageId::parse(text).ok_or_else(|| format!("{text:?} is not the ID of a message"))
 }
 
-/// Parses `healthy`, `leader` or `applied=N`.
+/// Parses `healthy`, `leader`, `settled` or `applied=N`.
 fn goal(text: &str) -> Result<Goal, String> {
     let index = text.strip_prefix("applied=").and_then(|index| index.parse().ok());
     match (text, index) {
         ("healthy", _) => Ok(Goal::Healthy),
         ("leader", _) => Ok(Goal::Leader),
+        ("settled", _) => Ok(Goal::Settled),
         (_, Some(index)) => Ok(Goal::Applied(index)),
-        _ => Err(format!("unknown condition {text:?}; write healthy, leader or applied=N")),
+        _ => {
+            Err(format!("unknown condition {text:?}; write healthy, leader, settled or applied=N"))
+        }
     }
 }
 

@@ -4,6 +4,7 @@
 use super::installed::given_or_here;
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node, units};
+use crate::server::ShardSettings;
 use crate::tls;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
@@ -107,6 +108,11 @@ impl Effective {
         row("shutdown_grace", units::show_duration(grace.value), &grace.origin);
         let bytes = &settings.snapshot_log_bytes;
         row("snapshot_log_bytes", units::show_size(bytes.value), &bytes.origin);
+        let Settings { capacity, copies, repair_after, move_rate, .. } = settings;
+        row("capacity", capacity.value.to_string(), &capacity.origin);
+        row("copies", copies.value.to_string(), &copies.origin);
+        row("repair_after", units::show_duration(repair_after.value), &repair_after.origin);
+        row("move_rate", units::show_size(move_rate.value) + "/s", &move_rate.origin);
         row("log.level", log.level.value.clone(), &log.level.origin);
         row("log.format", log.format.value.name().to_owned(), &log.format.origin);
         row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));
@@ -123,6 +129,16 @@ impl Effective {
     pub(super) fn irc_name(&self) -> Given<String> {
         let usual = || Given::default_of(format!("{}.rustchat", self.nodes.cluster));
         self.settings.irc_name.clone().unwrap_or_else(usual)
+    }
+
+    #[must_use]
+    pub(super) const fn shards(&self) -> ShardSettings {
+        ShardSettings {
+            capacity: self.settings.capacity.value,
+            copies: self.settings.copies.value,
+            repair_after: self.settings.repair_after.value,
+            move_rate: self.settings.move_rate.value,
+        }
     }
 
     /// The certificate for IRC and webhooks, not yet loaded.

@@ -7,7 +7,7 @@ use crate::telemetry::Log;
 use std::collections::BTreeMap;
 
 /// The settings that a running server can apply. All others need a restart.
-const LIVE: [&str; 1] = ["log.level"];
+const LIVE: [&str; 5] = ["log.level", "capacity", "copies", "repair_after", "move_rate"];
 
 /// A setting that differs from what the server runs with.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,6 +46,10 @@ pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigE
     } else {
         running.settings.log.level = new.settings.log.level;
     }
+    running.settings.capacity = new.settings.capacity;
+    running.settings.copies = new.settings.copies;
+    running.settings.repair_after = new.settings.repair_after;
+    running.settings.move_rate = new.settings.move_rate;
     for warning in &new.settings.warnings {
         tracing::warn!("{warning}");
     }

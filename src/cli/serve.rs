@@ -13,7 +13,7 @@ use crate::client::security::Security;
 use crate::client::status::status;
 use crate::config::settings::LogFormat;
 use crate::config::{ConfigError, Node, StoreUrl};
-use crate::server::{self, Liveness, ServeError, ServerConfig, StoreSpec};
+use crate::server::{self, Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec};
 use crate::telemetry::{self, Log};
 use crate::tls::Identity;
 use crate::{limits, raft};
@@ -67,13 +67,24 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
         }
     };
     let first_commands = super::setup::invitations::commands(&running.keys.value)?;
-    let config = ServerConfig { keys, first_commands, ..server_config(args, &running, &data) };
+    let shards = watch::Sender::new(running.shards());
+    let config = server_config(args, &running, &data, shards.subscribe());
+    let config = ServerConfig { keys, first_commands, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
     let told = Box::pin(print_start(running.clone(), security, data.pristine, listening));
     let served = Box::pin(server::run(config, stop.clone(), ready, pulse.clone()));
-    let attend =
-        ServerLoop { args, running, log, manager, liveness: pulses, signals, hangups, stop };
+    let attend = ServerLoop {
+        args,
+        running,
+        shards,
+        log,
+        manager,
+        liveness: pulses,
+        signals,
+        hangups,
+        stop,
+    };
     let end = attend.run(served, told).await;
     drop(pulse);
     end
@@ -122,6 +133,7 @@ fn open_files() {
 struct ServerLoop<'a> {
     args: &'a ServeArgs,
     running: Effective,
+    shards: watch::Sender<ShardSettings>,
     log: Log,
     manager: Manager,
     liveness: watch::Receiver<Liveness>,
@@ -157,6 +169,7 @@ impl ServerLoop<'_> {
                 read = finished(&mut reading) => {
                     reading = None;
                     reload::apply(&mut self.running, read, &self.log);
+                    self.shards.send_replace(self.running.shards());
                     self.manager.reloaded();
                 }
                 () = self.signals.next() => {
@@ -214,7 +227,12 @@ fn start_log(running: &Effective) -> Result<Log, Failure> {
     })
 }
 
-fn server_config(args: &ServeArgs, running: &Effective, data: &Data) -> ServerConfig {
+fn server_config(
+    args: &ServeArgs,
+    running: &Effective,
+    data: &Data,
+    shards: watch::Receiver<ShardSettings>,
+) -> ServerConfig {
     let seat = |node: &Node| raft::NodeConfig {
         node_id: node.node_id,
         host: node.host.clone(),
@@ -249,6 +267,7 @@ fn server_config(args: &ServeArgs, running: &Effective, data: &Data) -> ServerCo
         rejoin: args.rejoin,
         snapshot_log_bytes: running.settings.snapshot_log_bytes.value,
         log_file_bytes: args.log_file_bytes.unwrap_or(limits::LOG_FILE_BYTES),
+        shards,
     }
 }
 

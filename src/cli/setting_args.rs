@@ -77,6 +77,18 @@ pub struct SettingArgs {
     /// Take a snapshot after this much log [default: 64MiB]
     #[arg(long, value_name = "SIZE", value_parser = checked("snapshot_log_bytes"))]
     pub snapshot_log_bytes: Option<String>,
+    /// This server's share of the history, relative to the others'; 0: none [default: 1]
+    #[arg(long, value_name = "N", value_parser = checked("capacity"))]
+    pub capacity: Option<String>,
+    /// Number of servers that hold each message; set the same on all [default: 3]
+    #[arg(long, value_name = "N", value_parser = checked("copies"))]
+    pub copies: Option<String>,
+    /// Time for which a server is down before others take over its history [default: 10m]
+    #[arg(long, value_name = "TIME", value_parser = checked("repair_after"))]
+    pub repair_after: Option<String>,
+    /// Rate at which this server copies history from others [default: 8MiB/s]
+    #[arg(long, value_name = "RATE", value_parser = checked("move_rate"))]
+    pub move_rate: Option<String>,
     /// Log level: off, error, warn, info, debug, trace, or filters like warn,rustchat::raft=debug
     /// [env: RUSTCHAT_LOG] [default: info]
     #[arg(long, value_name = "LEVEL", value_parser = checked("log.level"))]
@@ -124,6 +136,10 @@ impl SettingArgs {
             ("trust_new_links", &trust_new),
             ("shutdown_grace", &self.shutdown_grace),
             ("snapshot_log_bytes", &self.snapshot_log_bytes),
+            ("capacity", &self.capacity),
+            ("copies", &self.copies),
+            ("repair_after", &self.repair_after),
+            ("move_rate", &self.move_rate),
             ("log.level", &self.log_level),
             ("log.format", &self.log_format),
             ("log.dir", &self.log_dir),

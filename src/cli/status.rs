@@ -14,6 +14,7 @@ use crate::config::units::show_duration;
 use crate::report::NodeReport;
 use crate::report::document::document;
 use crate::report::judge::{Judgement, Verdict, judge};
+use crate::report::shards::is_settled;
 use crate::report::table::table;
 use crate::wire::code::Role;
 use std::io::{self, IsTerminal, Write};
@@ -92,12 +93,11 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
 }
 
 impl End {
-    /// If the goal was a leader or an index, reaching it is a success even if something else is
-    /// wrong.
+    /// Reaching a goal is a success even if something else is wrong.
     const fn for_a_goal(self, goal: Goal) -> Self {
         match goal {
             Goal::Healthy => self,
-            Goal::Leader | Goal::Applied(_) => Self::Done,
+            Goal::Leader | Goal::Settled | Goal::Applied(_) => Self::Done,
         }
     }
 }
@@ -107,6 +107,7 @@ fn missed(goal: Goal, within: Duration, judgement: &Judgement) -> String {
     let goal = match goal {
         Goal::Healthy => "not healthy".to_owned(),
         Goal::Leader => "no leader".to_owned(),
+        Goal::Settled => "the history is not settled".to_owned(),
         Goal::Applied(index) => format!("entry {index} is not applied everywhere"),
     };
     let why =
@@ -121,6 +122,7 @@ fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
     match goal {
         Goal::Healthy => judgement.verdict == Verdict::Healthy,
         Goal::Leader => serves && judgement.leader.is_some(),
+        Goal::Settled => serves && is_settled(rows),
         Goal::Applied(index) => {
             // All voters must answer.
             let mut voters = rows

@@ -31,7 +31,7 @@ pub(super) const KEYS: [(&str, Kind); 19] = [
     ("presence.others", Kind::Switch),
 ];
 
-/// The settings as texts. Whoever uses a value parses it, and errors name its place.
+/// The settings as texts. Callers parse the values, and errors name their source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChatSettings {
     /// The file that was read.

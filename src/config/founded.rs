@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_reads_the_same() {
+    fn the_file_round_trips() {
         let dir = tempfile::tempdir().unwrap();
         let file = beside_keys(&dir.path().join("keys"), 3);
         assert_eq!(Founded::read(&file), None);

@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn every_mistake_is_named_with_its_line_and_the_way_out() {
+    fn every_error_has_its_line_and_a_remedy() {
         for (name, text) in files("invalid") {
             let (line, part) = expected(&text);
             let error = parse(&name, &text).expect_err(&name)[0].to_string();
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_file_says_is_what_comes_out() {
+    fn parsed_values_match_the_file() {
         let text = include_str!("../../tests/it/conf/valid/full.conf");
         let nodes = parse("full.conf", text).unwrap();
         assert_eq!(nodes.cluster, "west");

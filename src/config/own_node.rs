@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn doubt_is_an_error_that_names_the_way_out() {
+    fn ambiguity_is_an_error_with_a_remedy() {
         let own = &["127.0.0.1", "10.0.0.2"];
         for hosts in [&["127.0.0.1"; 3][..], &["10.0.0.1", "10.0.0.3"], &["10.0.0.2", "10.0.0.2"]] {
             let error = found(hosts, None, own).unwrap_err();
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_operator_has_the_last_word() {
+    fn an_explicit_node_id_wins() {
         assert_eq!(found(&["127.0.0.1"; 3], Some(3), &[]), Ok(3));
         assert!(found(&["127.0.0.1"; 3], Some(4), &[]).unwrap_err().contains("1 (127.0.0.1)"));
     }

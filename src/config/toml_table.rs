@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_finds_its_key_and_nonsense_finds_none() {
+    fn a_typo_gets_a_suggestion_and_nonsense_does_not() {
         let keys = ["cluster", "cluster_id", "discovery", "store", "node"];
         assert_eq!(nearest("clusterid", &keys), Some("cluster_id"));
         assert_eq!(nearest("Cluster", &keys), Some("cluster"));

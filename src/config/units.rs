@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_reads_the_same() {
+    fn units_round_trip() {
         for text in ["0s", "90s", "30s", "2m", "1h", "1500ms"] {
             let time = duration(text).unwrap();
             assert_eq!(duration(&show_duration(time)), Ok(time), "{text}");

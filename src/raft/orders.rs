@@ -62,7 +62,7 @@ async fn ask(ctx: &NodeContext, node_id: u32, ordered: &Ordered) -> OrderAnswer 
     let unknown = || OrderAnswer::Unknown(format!("server {node_id} did not answer in time"));
     match mesh.call(node_id, MessageKind::Order, ordered.encode(), ORDER_TIME).await {
         Ok(answer) => OrderAnswer::decode(answer).unwrap_or_else(|_| unknown()),
-        Err(E::NotConnected | E::Full | E::TooLong) => {
+        Err(E::NotConnected | E::Full | E::TooLong | E::Declined) => {
             OrderAnswer::NotNow(format!("there is no connection to server {node_id}"))
         }
         Err(E::Lost | E::Timeout) => unknown(),
@@ -264,7 +264,7 @@ impl MembershipView {
     fn may_add(&self, member: &Member) -> Result<u64, String> {
         let node_id = member.node_id;
         if node_id == 0 || node_id > 999 {
-            return Err(format!("{node_id} is no node ID: choose one from 1 to 999"));
+            return Err(format!("{node_id} is not a node ID: choose one from 1 to 999"));
         }
         if let Some(old) = self.members.values().rfind(|other| other.node_id == node_id) {
             return Err(format!(
@@ -364,7 +364,7 @@ impl MembershipView {
             return if others { Ok(None) } else { Err(none()) };
         };
         let id = self.raft_ids_of(node_id).into_iter().find(|id| self.voters.contains(id));
-        let id = id.ok_or_else(|| format!("server {node_id} is no voter"))?;
+        let id = id.ok_or_else(|| format!("server {node_id} is not a voter"))?;
         if id == self.own {
             return Err(format!("server {node_id} leads already"));
         }
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_goes_only_where_a_majority_stays() {
+    fn a_member_is_removed_only_if_a_majority_remains() {
         let left = |live: &[u64], node_id| view(live).may_remove(node_id).map(|(_, left)| left);
         assert_eq!(left(&[1, 2, 3], 3), Ok([1, 2].into()));
         assert_eq!(left(&[1, 2], 3), Ok([1, 2].into()), "the dead one may go");
@@ -428,7 +428,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_member_has_a_seat_and_an_address_of_its_own() {
+    fn a_new_member_needs_a_unique_node_id_and_address() {
         let new = |node_id, host: &str| {
             let host = host.to_owned();
             view(&[1]).may_add(&Member { node_id, host, peer: 7201, ..Member::default() })

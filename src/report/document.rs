@@ -4,7 +4,7 @@
 use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
-use super::{NodeReport, space, summary};
+use super::{NodeReport, shards, space, summary};
 use crate::chat::ids::ClusterId;
 use crate::wire::code::Role;
 use crate::wire::statement::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -69,6 +69,7 @@ pub(crate) fn document(
         "reasons": codes(&judgement.reasons),
         "registration": newest.map(|s| &s.registration).filter(|word| !word.is_empty()),
         "schema": SCHEMA,
+        "shards": shards::document(rows),
         "space": newest.and_then(|s| s.space.as_ref()).map(space::document),
         "verdict": judgement.verdict.word(),
     })
@@ -171,6 +172,7 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "rtt_seconds": row.round_trip.map(|rtt| rtt.as_secs_f64()),
         "seen_seconds": row.status.as_ref().map(|_| row.seen.as_secs_f64()),
         "sessions": s.map(|s| s.sessions),
+        "shards": s.and_then(|s| s.shards.as_ref()).map(shards::node_document),
         "storage": s.map(storage),
         "uptime_seconds": s.and_then(|s| seconds(Some(s.uptime_ms))),
         "version": s.map(|s| s.version.clone()),

@@ -1,6 +1,7 @@
 //! The liveness and readiness checks of a node, derived from its own status. Does no I/O.
 
 use super::reason::Reason;
+use crate::chat::shards::SLOTS;
 use crate::chat::text::printable;
 use crate::wire::code::Role;
 use crate::wire::statement::Status;
@@ -53,7 +54,7 @@ pub(crate) fn ready(status: &Status) -> Vec<Check> {
     let storage = !said(Reason::StorageUnavailable) && status.role != Role::Down;
     let backlog = status.commit.saturating_sub(status.applied);
     let voter = status.role != Role::Learner && status.role != Role::Down;
-    vec![
+    let mut checks = vec![
         Check::new("leader", status.leader.is_some(), leader(status)),
         Check::new(
             "applied",
@@ -64,7 +65,27 @@ pub(crate) fn ready(status: &Status) -> Vec<Check> {
         Check::new("draining", !status.draining, if status.draining { "yes" } else { "no" }),
         Check::new("storage", storage, if storage { "ok" } else { status.why.as_str() }),
         Check::new("disk", !said(Reason::DiskFull), disk(status)),
-    ]
+    ];
+    checks.extend(history(status));
+    checks
+}
+
+/// Never fails: a server serves its clients whatever it holds.
+fn history(status: &Status) -> Option<Check> {
+    let shards = status.shards.as_ref().filter(|shards| shards.is_sharded())?;
+    let own = shards.up().find(|server| server.raft_id == status.raft_id);
+    let mut text = format!("holds {} of {SLOTS} slots", own.map_or(0, |own| own.held.len()));
+    if let last @ 1.. = shards.last_copies(status.seat).len() {
+        text += &format!(", the last live copy of {last}");
+    }
+    Some(Check::new("history", true, text))
+}
+
+/// Whether the history has all its copies, so that a rolling restart may go on.
+#[must_use]
+pub(crate) fn copies(status: &Status) -> Check {
+    let missing = status.shards.as_ref().map_or(0, |shards| shards.missing_copies());
+    Check::new("copies", missing == 0, format!("{missing} missing"))
 }
 
 fn leader(status: &Status) -> String {

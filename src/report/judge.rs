@@ -1,9 +1,9 @@
 //! Derives the verdict on a cluster and the reasons for it from the nodes' status. Does no I/O; see
 //! [`super`].
 
-use super::NodeReport;
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
+use super::{NodeReport, shards};
 use crate::chat::ids::ClusterId;
 use crate::wire::code::Role;
 use crate::wire::statement::Status;
@@ -162,6 +162,7 @@ pub(crate) fn judge(rows: &[NodeReport]) -> Judgement {
     if links.iter().any(LinkState::is_down) {
         judgement.reasons.insert(Reason::LinkDown);
     }
+    judgement.reasons.extend(shards::sharded(rows).into_iter().flat_map(shards::reasons));
     if is_split(&statuses) {
         judgement.reasons.insert(Reason::SplitView);
     }
@@ -283,6 +284,9 @@ fn compared(rows: &[NodeReport], status: &Status, reasons: &mut BTreeSet<Reason>
     }
     if anybody(&|s| s.version != status.version) {
         reasons.insert(Reason::VersionSkew);
+    }
+    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.seat)) {
+        reasons.insert(Reason::LastCopy);
     }
     let same = |s: &Status| s.applied == status.applied && s.cluster == status.cluster;
     let known = |s: &Status| !s.hash.is_empty() && !status.hash.is_empty();

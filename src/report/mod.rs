@@ -9,6 +9,7 @@ pub(crate) mod judge;
 pub(crate) mod links;
 pub(crate) mod message_object;
 pub(crate) mod reason;
+pub(crate) mod shards;
 pub(crate) mod space;
 mod summary;
 pub(crate) mod table;

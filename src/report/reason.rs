@@ -14,6 +14,8 @@ pub(crate) enum Reason {
     NoQuorum,
     /// There is no leader.
     NoLeader,
+    /// All holders of a part of the history are down.
+    HistoryUnreachable,
     /// A voter does not answer.
     VoterDown,
     /// The node belongs to another cluster than the others.
@@ -26,6 +28,10 @@ pub(crate) enum Reason {
     StorageUnavailable,
     /// The node's data disk is full.
     DiskFull,
+    /// The node has the only live copy of a part of the history that should have more.
+    LastCopy,
+    /// A part of the history has fewer live copies than needed.
+    CopiesMissing,
     /// The node's data disk is nearly full.
     DiskLow,
     /// The node's data disk takes long to sync.
@@ -59,18 +65,21 @@ pub(crate) enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub(crate) const ALL: [Self; 25] = [
+    pub(crate) const ALL: [Self; 28] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
         Self::NoQuorum,
         Self::NoLeader,
+        Self::HistoryUnreachable,
         Self::VoterDown,
         Self::ClusterMismatch,
         Self::GenerationMismatch,
         Self::Stray,
         Self::StorageUnavailable,
         Self::DiskFull,
+        Self::LastCopy,
+        Self::CopiesMissing,
         Self::DiskLow,
         Self::SlowDisk,
         Self::PartialPartition,
@@ -96,12 +105,15 @@ impl Reason {
             Self::PoisonEntry => "poison_entry",
             Self::NoQuorum => "no_quorum",
             Self::NoLeader => "no_leader",
+            Self::HistoryUnreachable => "history_unreachable",
             Self::VoterDown => "voter_down",
             Self::ClusterMismatch => "cluster_mismatch",
             Self::GenerationMismatch => "generation_mismatch",
             Self::Stray => "stray",
             Self::StorageUnavailable => "storage_unavailable",
             Self::DiskFull => "disk_full",
+            Self::LastCopy => "last_copy",
+            Self::CopiesMissing => "copies_missing",
             Self::DiskLow => "disk_low",
             Self::SlowDisk => "slow_disk",
             Self::PartialPartition => "partial_partition",
@@ -128,12 +140,15 @@ impl Reason {
             Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
             Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
             Self::NoLeader => "new messages wait until a leader is elected",
+            Self::HistoryUnreachable => "some history cannot be read: start the missing servers",
             Self::VoterDown => "start it, or find out why it cannot be reached",
             Self::ClusterMismatch => "compare cluster_id in nodes.conf and the data directories",
             Self::GenerationMismatch => "it missed a recovery: start it with --rejoin",
             Self::Stray => "it is not a member: add it with `member add`, or stop it",
             Self::StorageUnavailable => "check its database; the server then continues by itself",
             Self::DiskFull => "free space on its data disk: new messages may have to wait",
+            Self::LastCopy => "it has the last live copy of some history: keep it running",
+            Self::CopiesMissing => "stop no further server until the history has all its copies",
             Self::DiskLow => "its data disk is nearly full",
             Self::SlowDisk => "its data disk syncs slowly: move leadership off it",
             Self::PartialPartition => {

@@ -14,21 +14,9 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
             .map(str::to_owned),
     ];
     rows.extend((0..nodes.len()).filter_map(|place| row(nodes, place, judgement)));
-    let widths: Vec<usize> = (0..9)
-        .map(|column| rows.iter().map(|row| row[column].width()).max().unwrap_or(0))
-        .collect();
-    let mut text = headline(nodes, judgement);
-    for row in rows {
-        let cells = row.iter().zip(&widths).map(|(cell, &width)| {
-            let blank = width.saturating_sub(cell.width());
-            format!("{cell}{}", " ".repeat(blank))
-        });
-        let line = cells.collect::<Vec<_>>().join("  ");
-        text.push('\n');
-        text.push_str(line.trim_end());
-    }
+    let mut text = format!("{}\n{}", headline(nodes, judgement), aligned(&rows).join("\n"));
     text.push_str(&links(nodes));
-    for line in super::summary::lines(nodes) {
+    for line in super::summary::lines(nodes).into_iter().chain(super::shards::lines(nodes)) {
         text += &format!("\n{line}");
     }
     if waits_for_upgrade(nodes) {
@@ -36,11 +24,31 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
                  newest version";
     }
     // Problems of the whole cluster, which appear in no node's row.
-    let whole = [Reason::Flapping, Reason::LinkStopped, Reason::LinkDown];
+    let whole = [
+        Reason::HistoryUnreachable,
+        Reason::CopiesMissing,
+        Reason::Flapping,
+        Reason::LinkStopped,
+        Reason::LinkDown,
+    ];
     for reason in whole.into_iter().filter(|reason| judgement.reasons.contains(reason)) {
         text += &format!("\n{}: {}", reason.code(), reason.advice());
     }
     text
+}
+
+/// A line for each row, with its cells in columns.
+pub(super) fn aligned<const N: usize>(rows: &[[String; N]]) -> Vec<String> {
+    let widths: [usize; N] =
+        std::array::from_fn(|column| rows.iter().map(|row| row[column].width()).max().unwrap_or(0));
+    let line = |row: &[String; N]| {
+        let cells = row.iter().zip(widths).map(|(cell, width)| {
+            let blank = width.saturating_sub(cell.width());
+            format!("{cell}{}", " ".repeat(blank))
+        });
+        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
+    };
+    rows.iter().map(line).collect()
 }
 
 /// Whether a server that is down or old keeps the cluster from the newest format of its data.

@@ -8,6 +8,7 @@ use super::table::table;
 use super::{FailureCause, NodeReport};
 use crate::chat::ids::ClusterId;
 use crate::wire::message::ServerAddress;
+use crate::wire::shard_status::ShardStatus;
 use crate::wire::statement::{LinkView, MemberView, Status};
 use bytes::Bytes;
 use std::time::Duration;
@@ -129,7 +130,7 @@ fn the_verdict_follows_from_what_the_nodes_say() {
 }
 
 #[test]
-fn of_two_that_say_they_lead_the_newer_counts_and_one_without_a_majority_does_not() {
+fn the_newer_of_two_leaders_counts_unless_it_has_no_majority() {
     let old = change(up(1, "leader"), |s| {
         s.term = 3;
         s.quorum_ack_age_ms = Some(60_000);
@@ -205,7 +206,7 @@ fn linked(trust: &str, line: &str) -> Vec<NodeReport> {
 }
 
 #[test]
-fn of_a_link_the_leader_knows_the_line_and_whoever_was_asked_how_far_it_is() {
+fn link_state_comes_from_the_leader_and_progress_from_any_server() {
     let mut rows = linked("trusted", "up");
     let take = |row: &mut NodeReport, taken, ms| {
         let view = &mut row.status.as_mut().unwrap().clusters[0];
@@ -264,6 +265,50 @@ fn a_removed_server_that_is_still_listed_is_no_fault() {
     assert_eq!(reasons(&missing), ["voter_down"]);
 }
 
+/// Three voters that all report this placement.
+fn sharded(shards: &ShardStatus) -> Vec<NodeReport> {
+    let member = |raft_id| MemberView { raft_id, voter: true, ..MemberView::default() };
+    let report = |s: &mut Status| {
+        (s.raft_id, s.members) = (s.seat.into(), (1..=3).map(member).collect());
+        s.shards = Some(shards.clone());
+    };
+    [up(1, "follower"), up(2, "leader"), up(3, "follower")].map(|row| change(row, report)).into()
+}
+
+#[test]
+fn the_history_is_settled_only_when_the_plan_is_current_and_carried_out() {
+    let is_settled = |shards: &ShardStatus| super::shards::is_settled(&sharded(shards));
+    assert!(is_settled(&ShardStatus::example(3, &[])));
+    let settled = ShardStatus::example(2, &["012", "013", "23"]);
+    assert!(is_settled(&settled));
+    let changes: [fn(&mut ShardStatus); 7] = [
+        |s| s.capacity = 2,
+        |s| s.copies = 1,
+        |s| s.servers.clear(),
+        |s| s.servers[2].is_up = false,
+        |s| s.servers[2].is_leaving = true,
+        |s| s.servers[2].wanted.set(0, true),
+        |s| s.servers[2].held.set(0, true),
+    ];
+    for (case, change) in changes.into_iter().enumerate() {
+        let mut shards = settled.clone();
+        change(&mut shards);
+        assert!(!is_settled(&shards), "{case}");
+    }
+}
+
+#[test]
+fn doubtful_settings_are_named_but_do_not_stop_a_rolling_restart() {
+    let shards = ShardStatus { capacity: 0, ..ShardStatus::example(2, &["012", "013", "23"]) };
+    let mut rows = sharded(&shards);
+    rows[2] = change(rows[2].clone(), |s| s.shards.as_mut().unwrap().copies = 1);
+    let text = table(&rows, &judge(&rows));
+    for part in ["all is well", "copies: 2 on n1, 2 on n2, 1 on n3;", "capacity: 0 on every"] {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+    assert_eq!(super::shards::lines(&sharded(&ShardStatus::example(3, &[]))), [""; 0]);
+}
+
 /// A cluster in which a reason applies. Every new reason needs a case here.
 fn provoked(reason: Reason) -> Vec<NodeReport> {
     let (f, l) = ("follower", "leader");
@@ -301,6 +346,9 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             rows[1] = change(rows[1].clone(), |s| (s.commit, s.applied) = (5000, 5000));
             rows
         }
+        Reason::HistoryUnreachable => sharded(&ShardStatus::example(1, &["0", "1", "2"])),
+        Reason::LastCopy => sharded(&ShardStatus::example(2, &["0123", "01", "2"])),
+        Reason::CopiesMissing => sharded(&ShardStatus::example(3, &["0123", "0123", "2"])),
         Reason::LinkStopped => linked("stopped", "idle"),
         Reason::LinkDown => linked("trusted", "down"),
         Reason::Flapping => third(&|s| s.elections.changes_15m = 4),
@@ -338,6 +386,7 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
             let follows = matches!(
                 (reason, other),
                 (Reason::NoQuorum, Reason::VoterDown | Reason::NoLeader)
+                    | (Reason::HistoryUnreachable | Reason::LastCopy, Reason::CopiesMissing)
                     | (Reason::ClusterMismatch | Reason::Stray, Reason::VersionSkew)
             );
             let also = judgement.reasons.contains(&other);

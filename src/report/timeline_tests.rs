@@ -73,7 +73,7 @@ fn election(skew_of_3: i64) -> Timeline {
 }
 
 #[test]
-fn an_election_is_put_together_from_what_all_tell() {
+fn an_election_is_assembled_from_the_events_of_all_servers() {
     let timeline = election(0);
     let all = timeline.elections();
     assert_eq!(all.len(), 1, "{all:#?}");
@@ -115,7 +115,7 @@ fn clocks_that_differ_change_nothing() {
 }
 
 #[test]
-fn who_answered_tells_where_the_candidate_is_gone() {
+fn voters_report_an_election_whose_candidate_is_gone() {
     let mut timeline = Timeline::default();
     timeline.take(&row(3, vec![answer(event(3, T, 7, "voted"), 2, true, "")], 0));
     let all = timeline.elections();
@@ -125,7 +125,7 @@ fn who_answered_tells_where_the_candidate_is_gone() {
 }
 
 #[test]
-fn who_only_hears_of_a_hand_over_is_no_candidate() {
+fn an_observer_of_a_leader_transfer_is_not_a_candidate() {
     let mut timeline = Timeline::default();
     let campaigns = |node_id| of(event(node_id, T, 7, "timeout"), None, "transfer", None);
     timeline.take(&row(2, vec![campaigns(2)], 0));
@@ -161,7 +161,7 @@ fn a_leader_that_is_heard_again_has_a_line_of_its_own() {
 }
 
 #[test]
-fn why_nobody_is_elected_is_told_by_the_answers() {
+fn vote_replies_explain_a_failed_election() {
     for (cause, says) in [
         ("already_voted", "split"),
         ("leader_alive", "partial partition"),
@@ -177,7 +177,7 @@ fn why_nobody_is_elected_is_told_by_the_answers() {
 }
 
 #[test]
-fn what_is_kept_is_bounded_and_the_newest_of_it() {
+fn the_timeline_is_bounded_and_keeps_the_newest() {
     let mut timeline = Timeline::default();
     for round in 0..20 {
         let at = |n| T + round * 1000 + n;
@@ -191,7 +191,7 @@ fn what_is_kept_is_bounded_and_the_newest_of_it() {
 }
 
 #[test]
-fn every_event_has_its_words_and_a_newer_programs_its_own() {
+fn every_event_has_a_text_and_unknown_events_keep_their_own() {
     let mut e = of(event(2, T, 4, "vote"), Some(3), "already_voted", Some(2));
     assert_eq!(event_text::event_text(&e), "vote of n3: no, already_voted");
     e.granted = Some(true);

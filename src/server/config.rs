@@ -1,6 +1,7 @@
 //! A server's configuration, and why it may fail.
 
 use crate::chat::ids::ClusterId;
+use crate::limits;
 use crate::raft::types::{StartError, StopReason};
 use crate::raft::{Founders, NodeConfig};
 use crate::store::{Store, StoreError};
@@ -9,6 +10,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
 
 /// Where a server keeps its data.
 #[derive(Clone)]
@@ -64,6 +67,32 @@ pub struct ServerConfig {
     pub snapshot_log_bytes: u64,
     /// Size of one log file of the embedded store, in bytes.
     pub log_file_bytes: usize,
+    /// Changes while the server runs.
+    pub shards: watch::Receiver<ShardSettings>,
+}
+
+/// A server's settings for the placement of the history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShardSettings {
+    /// Its share of the history, relative to the other servers'; 0: none.
+    pub capacity: u32,
+    /// Servers that hold each slot. The highest number of all members counts.
+    pub copies: u32,
+    /// How long a server is down before others take over its slots.
+    pub repair_after: Duration,
+    /// Bytes a second at which it copies history.
+    pub move_rate: u64,
+}
+
+impl Default for ShardSettings {
+    fn default() -> Self {
+        Self {
+            capacity: 1,
+            copies: limits::COPIES,
+            repair_after: limits::REPAIR_AFTER,
+            move_rate: limits::MOVE_RATE,
+        }
+    }
 }
 
 /// Why a server did not start, or stopped. The text says what to do.

@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_reason_has_its_code_and_its_words() {
+    fn every_reason_has_a_code_and_a_text() {
         let (fast, slow) =
             (TimingSummary::default(), |p99, pending| TimingSummary { p99, pending });
         let well = NodeStatus { role: Role::Follower, leader: Some(2), ..NodeStatus::default() };

@@ -96,6 +96,7 @@ pub(super) fn statement(ctx: &ServerContext) -> Status {
         registration: registration(ctx).to_owned(),
         backup_at_ms: ctx.last_backup.at_ms(),
         is_copy: super::backup::succession::is_copy(cluster),
+        shards: Some(super::shard_status::shard_status(ctx)),
     }
 }
 

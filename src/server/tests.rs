@@ -71,6 +71,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         rejoin: false,
         snapshot_log_bytes: limits::SNAPSHOT_LOG_BYTES,
         log_file_bytes: limits::LOG_FILE_BYTES,
+        shards: tokio::sync::watch::channel(Default::default()).1,
     }
 }
 
@@ -303,7 +304,7 @@ async fn a_reader_that_stops_delays_nobody_and_gets_everything_when_it_goes_on()
 }
 
 #[tokio::test]
-async fn strangers_have_short_frames_and_everybody_is_told_of_the_end() {
+async fn frames_before_login_are_limited_and_shutdown_is_announced() {
     let server = start(4).await;
     let (mut alice, ..) = registered(&server, "alice", 1).await;
     let mut stranger = welcomed(&server, 9).await;

@@ -175,6 +175,8 @@ fn a_recording_shows_it_all_again() {
     screen.wait_for(SOON, " CANDIDATE");
     screen.wait_for(SOON, "DEGRADED");
     screen.wait_for(SOON, "LEADER, 2 of 3 votes");
+    // The first election may have had two votes, too.
+    screen.wait_for(SOON, &format!(" leader n{} t", cluster.leader().seat));
     quit(screen);
     cluster.kill_all();
     let tape: PathBuf = cluster.home().join("tape.ndjson");

@@ -125,7 +125,8 @@ pub enum MemberCommand {
         #[command(flatten)]
         order: OrderArgs,
     },
-    /// Remove a server from the cluster; refused if the others would have no majority
+    /// Remove a server from the cluster, once it has handed its history over; refused if the
+    /// others would have no majority
     Remove {
         /// Node ID of the server
         #[arg(value_name = "ID")]
@@ -133,6 +134,9 @@ pub enum MemberCommand {
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
+        /// Also if it is down and has the last copy of some history: these messages are lost
+        #[arg(long)]
+        accept_loss: bool,
         #[command(flatten)]
         order: OrderArgs,
     },

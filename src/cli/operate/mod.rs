@@ -42,6 +42,8 @@ use std::time::{Duration, Instant};
 
 /// How often `drain --wait` checks the server.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// A command that waits for a move outlasts an election of this length.
+const MOVE_INTERRUPTION: Duration = Duration::from_secs(30);
 /// Timeout for the answer of one server.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -65,11 +67,12 @@ pub(super) async fn member(command: &MemberCommand) -> Outcome {
         MemberCommand::Promote { seat: node_id, order: how } => {
             order(how, json!({ "order": "promote", "seat": node_id })).await
         }
-        MemberCommand::Remove { seat: node_id, yes, order: how } => {
+        MemberCommand::Remove { seat: node_id, yes, accept_loss, order: how } => {
             if !yes && !how.dry_run {
                 confirm(*node_id)?;
             }
-            order(how, json!({ "order": "remove", "seat": node_id })).await
+            let wanted = json!({ "order": "remove", "seat": node_id });
+            order(how, with_flag(wanted, "accept_loss", *accept_loss)).await
         }
     }
 }
@@ -84,12 +87,23 @@ pub(super) async fn leader(command: &LeaderCommand) -> Outcome {
     }
 }
 
-/// `rustchat drain` and `rustchat undrain`. With `--wait`, fails if the server is not drained in
-/// time.
-pub(super) async fn drain(args: &DrainArgs, on: bool) -> Outcome {
-    let word = if on { "drain" } else { "undrain" };
-    let end = order(&args.order, json!({ "order": word, "seat": args.seat })).await?;
-    if !(on && args.wait) || args.order.dry_run {
+/// Adds a flag only if it is set, because older servers refuse keys that they do not know.
+fn with_flag(mut wanted: Value, key: &str, is_set: bool) -> Value {
+    if let Some(wanted) = wanted.as_object_mut().filter(|_| is_set) {
+        wanted.insert(key.to_owned(), true.into());
+    }
+    wanted
+}
+
+pub(super) async fn undrain(args: &DrainArgs) -> Outcome {
+    order(&args.order, json!({ "order": "undrain", "seat": args.seat })).await
+}
+
+/// With `--wait`, fails if the server is not drained in time.
+pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
+    let wanted = json!({ "order": "drain", "seat": args.seat });
+    let end = order(&args.order, with_flag(wanted, "force", force)).await?;
+    if !args.wait || args.order.dry_run {
         return Ok(end);
     }
     let (nodes, trust) = (args.order.admin.nodes.clone(), args.trust.clone());
@@ -124,7 +138,7 @@ pub(super) async fn order(how: &OrderArgs, mut wanted: Value) -> Outcome {
     if let Some(wanted) = wanted.as_object_mut() {
         wanted.insert("dry_run".to_owned(), how.dry_run.into());
     }
-    report(send_order(&how.admin, &wanted).await?)
+    report(follow_order(&how.admin, &wanted, warn).await?)
 }
 
 fn report(answer: AdminReply) -> Outcome {
@@ -162,7 +176,32 @@ pub(super) enum AdminReply {
 
 /// Sends an admin command to the first server that can be reached.
 pub(super) async fn send_order(admin: &AdminArgs, wanted: &Value) -> Result<AdminReply, Failure> {
-    post_order("/v1/orders", admin, wanted).await
+    follow_order(admin, wanted, |_| ()).await
+}
+
+/// Repeats the command for as long as the server answers that history is moving for it.
+async fn follow_order(
+    admin: &AdminArgs,
+    wanted: &Value,
+    on_progress: fn(&str),
+) -> Result<AdminReply, Failure> {
+    let mut moved_at = None;
+    loop {
+        let answer = match fetch("/v1/orders", admin, Some(wanted)).await {
+            Ok(answer) => answer,
+            Err(AdminReply::Failed(failure)) => return Err(failure),
+            Err(answer) => return Ok(answer),
+        };
+        if answer["moving"] == true {
+            on_progress(answer["text"].as_str().unwrap_or_default());
+            moved_at = Some(Instant::now());
+        } else if answer["result"] != "not_now"
+            || moved_at.is_none_or(|at: Instant| at.elapsed() > MOVE_INTERRUPTION)
+        {
+            return Ok(read(&answer));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
 }
 
 async fn post_order(path: &str, admin: &AdminArgs, wanted: &Value) -> Result<AdminReply, Failure> {

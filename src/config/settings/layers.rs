@@ -21,7 +21,7 @@ pub(in crate::config) enum Kind {
 }
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 22] = [
+const TABLE: [(&str, Kind); 26] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -40,6 +40,10 @@ const TABLE: [(&str, Kind); 22] = [
     ("trust_new_links", Kind::Switch),
     ("shutdown_grace", Kind::Amount),
     ("snapshot_log_bytes", Kind::Amount),
+    ("capacity", Kind::Number),
+    ("copies", Kind::Number),
+    ("repair_after", Kind::Amount),
+    ("move_rate", Kind::Amount),
     ("log.level", Kind::Text),
     ("log.format", Kind::Text),
     ("log.dir", Kind::Text),

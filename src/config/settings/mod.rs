@@ -157,6 +157,14 @@ pub struct Settings {
     pub shutdown_grace: Given<Duration>,
     /// Size of the log since the last snapshot at which the next one is taken.
     pub snapshot_log_bytes: Given<u64>,
+    /// This server's share of the history, relative to the others'.
+    pub capacity: Given<u32>,
+    /// Number of servers that hold each part of the history.
+    pub copies: Given<u32>,
+    /// How long a server is down before others take over its history.
+    pub repair_after: Given<Duration>,
+    /// Bytes a second at which this server copies history.
+    pub move_rate: Given<u64>,
     pub log: LogSettings,
     /// Oddities that are not errors.
     pub warnings: Vec<String>,
@@ -245,6 +253,14 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         snapshot_log_bytes: layers
             .take("snapshot_log_bytes", units::size)
             .unwrap_or_else(|| Given::default_of(limits::SNAPSHOT_LOG_BYTES)),
+        capacity: layers.take("capacity", capacity).unwrap_or_else(|| Given::default_of(1)),
+        copies: layers.take("copies", copies).unwrap_or_else(|| Given::default_of(limits::COPIES)),
+        repair_after: layers
+            .take("repair_after", repair_after)
+            .unwrap_or_else(|| Given::default_of(limits::REPAIR_AFTER)),
+        move_rate: layers
+            .take("move_rate", move_rate)
+            .unwrap_or_else(|| Given::default_of(limits::MOVE_RATE)),
         log: LogSettings {
             level: level.unwrap_or_else(usual),
             format: layers
@@ -328,6 +344,31 @@ fn days<T: From<u16>>(text: &str) -> Result<T, String> {
     days.ok_or_else(|| format!("{text:?} is not a number of days; write 1 to 3650"))
 }
 
+fn capacity(text: &str) -> Result<u32, String> {
+    let most = limits::MAX_CAPACITY;
+    text.parse().ok().filter(|capacity| *capacity <= most).ok_or_else(|| {
+        format!("{text:?} is not a capacity; write 0 to {most}, relative to the other servers")
+    })
+}
+
+fn copies(text: &str) -> Result<u32, String> {
+    let most = limits::NODES;
+    let copies = text.parse::<u32>().ok().filter(|copies| (1..=most).contains(&(*copies as usize)));
+    copies.ok_or_else(|| format!("{text:?} is not a number of copies; write 1 to {most}"))
+}
+
+/// 0 is refused because it could mean "never" as well as "at once".
+fn repair_after(text: &str) -> Result<Duration, String> {
+    let time = Some(units::duration(text)?).filter(|t| (1..=365 * 86_400).contains(&t.as_secs()));
+    time.ok_or_else(|| format!("{text:?} is out of range; write 1s to 365d"))
+}
+
+/// The minimum catches a forgotten unit.
+fn move_rate(text: &str) -> Result<u64, String> {
+    let rate = units::size(text.strip_suffix("/s").unwrap_or(text)).ok().filter(|n| *n >= 1024);
+    rate.ok_or_else(|| format!("{text:?} is not a rate; write it like 8MiB/s, at least 1KiB/s"))
+}
+
 pub(crate) fn switch(text: &str) -> Result<bool, String> {
     match text {
         "true" | "1" => Ok(true),
@@ -402,6 +443,10 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "links" => links(text).map(drop),
         "shutdown_grace" => units::duration(text).map(drop),
         "snapshot_log_bytes" => units::size(text).map(drop),
+        "capacity" => capacity(text).map(drop),
+        "copies" => copies(text).map(drop),
+        "repair_after" => repair_after(text).map(drop),
+        "move_rate" => move_rate(text).map(drop),
         "log.level" => level::check(text),
         "log.format" => format(text).map(drop),
         "log.keep" | "audit_days" => days::<u16>(text).map(drop),

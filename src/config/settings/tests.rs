@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 22] = [
+const VALUES: [(&str, [&str; 3]); 26] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -41,6 +41,10 @@ const VALUES: [(&str, [&str; 3]); 22] = [
     ("trust_new_links", ["true", "false", "true"]),
     ("shutdown_grace", ["\"1s\"", "2m", "3h"]),
     ("snapshot_log_bytes", ["\"1MiB\"", "2KiB", "3"]),
+    ("capacity", ["4", "0", "1000"]),
+    ("copies", ["1", "2", "9"]),
+    ("repair_after", ["\"1s\"", "2m", "3h"]),
+    ("move_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
     ("log.level", ["\"warn\"", "debug", "rustchat=trace"]),
     ("log.format", ["\"text\"", "json", "auto"]),
     ("log.dir", ["\"/a\"", "/b", "/c"]),
@@ -74,6 +78,10 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
         "shutdown_grace" => of(&settings.shutdown_grace, units::show_duration),
         "snapshot_log_bytes" => of(&settings.snapshot_log_bytes, units::show_size),
+        "capacity" => of(&settings.capacity, |n| n.to_string()),
+        "copies" => of(&settings.copies, |n| n.to_string()),
+        "repair_after" => of(&settings.repair_after, units::show_duration),
+        "move_rate" => of(&settings.move_rate, |rate| units::show_size(rate) + "/s"),
         "log.level" => of(&settings.log.level, |level| level),
         "log.format" => of(&settings.log.format, |format| format.name().to_owned()),
         "log.dir" => path(&settings.log.dir),
@@ -109,7 +117,7 @@ fn flags_win_over_the_environment_over_the_file_over_the_default() {
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_at_once_and_where() {
+fn all_errors_are_reported_together_with_their_source() {
     let file = file(
         "nod = 1\ninsecure_plain = \"yes\"\nshutdown_grace = \"soon\"\n\
          [log]\nlevel = \"debgu\"\nkeap = 2\n[sever]\n",
@@ -204,4 +212,18 @@ fn gateways_beyond_loopback_need_a_certificate_with_its_key() {
     sources(None, &[plain, ("RUSTCHAT_IRC", "127.0.0.1:6667")]).load().unwrap();
     let settings = sources(None, &[plain, irc, chain, key]).load().unwrap();
     assert_eq!(settings.tls_key.unwrap().value, Path::new("/k"));
+}
+
+#[test]
+fn settings_of_sharding_have_bounds() {
+    for (key, text, advice) in [
+        ("capacity", "4TB", "0 to 1000"),
+        ("capacity", "1001", "0 to 1000"),
+        ("copies", "0", "1 to 9"),
+        ("copies", "10", "1 to 9"),
+        ("repair_after", "0", "1s to 365d"),
+        ("move_rate", "8", "like 8MiB/s"),
+    ] {
+        assert!(super::check(key, text).unwrap_err().contains(advice), "{key} = {text}");
+    }
 }

@@ -138,6 +138,7 @@ fn of_statement(s: &Status) {
     of_peers(s);
     of_links(s);
     of_space(s);
+    of_shards(s);
     rise("rustchat_raft_leader_changes_seen_total", None, s.elections.changes);
     rise("rustchat_raft_elections_won_total", None, s.elections.won);
     rise("rustchat_raft_leaderless_seconds_total", None, s.elections.leaderless_total_ms);
@@ -171,6 +172,15 @@ fn of_space(s: &Status) {
     gauge!("rustchat_retention_lag_seconds").set(float(space.removal_lag_s));
     gauge!("rustchat_quota_bytes").set(float(space.quota));
     gauge!("rustchat_quota_users_near_limit").set(float(space.users_near_quota));
+}
+
+fn of_shards(s: &Status) {
+    let Some(shards) = &s.shards else { return };
+    for (name, value, text) in super::shard_metrics::gauges(s, shards) {
+        metrics::describe_gauge!(name, text);
+        gauge!(name).set(float(value));
+    }
+    rise("rustchat_shard_copied_bytes_total", None, shards.copied_bytes);
 }
 
 fn of_peers(s: &Status) {
@@ -299,6 +309,7 @@ fn describe_gauges() {
 fn describe_counters_and_times() {
     let counters = [
         ("rustchat_raft_leader_changes_seen_total", "Times that it saw a new leader"),
+        ("rustchat_raft_poison_entries_total", "Entries of which it left out commands"),
         ("rustchat_raft_elections_started_total", "Elections that it started, by cause"),
         ("rustchat_raft_elections_won_total", "Elections that it won"),
         ("rustchat_raft_prevotes_rejected_total", "Pre-votes that were refused to it, by reason"),
@@ -309,6 +320,7 @@ fn describe_counters_and_times() {
         ("rustchat_messages_delivered_total", "Messages pushed to its clients"),
         ("rustchat_presence_bytes_total", "Bytes sent about who is online or writing, by receiver"),
         ("rustchat_retention_removed_messages_total", "Messages that retention has removed"),
+        ("rustchat_shard_copied_bytes_total", "History that it has copied from other servers"),
         ("process_cpu_seconds_total", "Processor time"),
     ];
     for (name, text) in counters {

@@ -1,11 +1,15 @@
 //! Admin commands about members and leadership, as JSON.
 
 use super::caller::Operator;
-use super::reply::answer;
+use super::hand_over::{self, HandOver};
+use super::reply::{AdminError, AnswerText, answer, document};
 use super::state::AdminState;
+use crate::chat::shards::SLOTS;
 use crate::client::status::ask_all;
 use crate::limits;
 use crate::report::NodeReport;
+use crate::server::context::ServerContext;
+use crate::server::shard_status::shard_status;
 use crate::wire::code::Role;
 use crate::wire::raft::{Member, Order, OrderAnswer, Ordered};
 use crate::wire::statement::MemberView;
@@ -14,6 +18,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
+use serde_json::json;
 
 /// The JSON body of a command.
 #[derive(Debug, Deserialize)]
@@ -27,6 +32,12 @@ pub(super) struct OrderRequest {
     peer: Option<u16>,
     #[serde(default)]
     dry_run: bool,
+    /// Drain a server that has the last live copy of some history.
+    #[serde(default)]
+    force: bool,
+    /// Remove a server that is down although it has the last copy of some history.
+    #[serde(default)]
+    accept_loss: bool,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -46,7 +57,7 @@ impl OrderRequest {
     fn command_line(&self) -> String {
         let node_id = self.node_id.map_or(String::new(), |node_id| format!(" {node_id}"));
         let host = self.host.as_deref().unwrap_or_default();
-        match self.order {
+        let command = match self.order {
             OrderKind::Add => format!("member add{node_id} {host}"),
             OrderKind::Address => format!("member address{node_id} {host}"),
             OrderKind::Promote => format!("member promote{node_id}"),
@@ -54,7 +65,13 @@ impl OrderRequest {
             OrderKind::Transfer => format!("leader transfer{node_id}"),
             OrderKind::Drain => format!("drain{node_id}"),
             OrderKind::Undrain => format!("undrain{node_id}"),
-        }
+        };
+        let flags = [
+            (self.force, " --force"),
+            (self.accept_loss, " --accept-loss"),
+            (self.dry_run, " --dry-run"),
+        ];
+        flags.into_iter().filter(|(is_set, _)| *is_set).fold(command, |line, (_, flag)| line + flag)
     }
 }
 
@@ -64,12 +81,10 @@ pub(super) async fn handle(
     operator: Operator,
     Json(wanted): Json<OrderRequest>,
 ) -> Response {
-    let (command, dry_run) = (wanted.command_line(), wanted.dry_run);
-    let answer = execute(&state, wanted).await;
-    operator.ran(&(command + if dry_run { " --dry-run" } else { "" }), answer)
+    operator.ran(&wanted.command_line(), execute(&state, &wanted).await)
 }
 
-async fn execute(state: &AdminState, wanted: OrderRequest) -> Response {
+async fn execute(state: &AdminState, wanted: &OrderRequest) -> Response {
     let members = state.node().map(|ctx| ctx.status().members).unwrap_or_default();
     let ordered = match parse_order(wanted, &members) {
         Ok(ordered) => ordered,
@@ -79,37 +94,92 @@ async fn execute(state: &AdminState, wanted: OrderRequest) -> Response {
         let text = "this server is not ready yet";
         return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
     };
-    if let Order::Drain(node_id, true) = ordered.order
-        && all_others_are_drained(state, node_id).await
-    {
-        let text = format!(
+    let answer = match ordered.order {
+        Order::Drain(node_id, true) => drain(state, &ctx, node_id, wanted).await,
+        Order::Remove(node_id) => remove(&ctx, node_id, wanted).await,
+        order => send(&ctx, order, ordered.dry_run).await.map(|text| done(&text)),
+    };
+    answer.unwrap_or_else(Into::into)
+}
+
+async fn send(ctx: &ServerContext, order: Order, dry_run: bool) -> Result<String, AdminError> {
+    match ctx.node.order(Ordered { order, dry_run }).await {
+        OrderAnswer::Done(text) => Ok(text),
+        OrderAnswer::Refused(text) => Err(AdminError::refused(text)),
+        OrderAnswer::NotNow(text) => Err(AdminError::unavailable(text)),
+        OrderAnswer::Unknown(text) => Err(AdminError::unknown(text)),
+        OrderAnswer::Leader(_) => Err(AdminError::unavailable("the leader has changed")),
+    }
+}
+
+fn done(text: &str) -> Response {
+    answer(StatusCode::OK, "done", text)
+}
+
+async fn drain(
+    state: &AdminState,
+    ctx: &ServerContext,
+    node_id: u32,
+    wanted: &OrderRequest,
+) -> Result<Response, AdminError> {
+    // Only a server itself knows of its drain.
+    let own = vec![state.client().to_owned()];
+    let rows = ask_all(own, limits::ADMIN_ASKS, None, state.security()).await;
+    let others: Vec<_> =
+        rows.iter().filter_map(NodeReport::fresh).filter(|s| s.seat != node_id).collect();
+    let voters: Vec<_> = others.iter().filter(|s| s.role != Role::Learner).collect();
+    if !voters.is_empty() && voters.iter().all(|s| s.draining) {
+        return Err(AdminError::refused(format!(
             "all other servers are drained, so the clients of server {node_id} would have nowhere \
              to go: undrain one first"
-        );
-        return answer(StatusCode::CONFLICT, "refused", &text);
+        )));
     }
-    match ctx.node.order(ordered).await {
-        OrderAnswer::Done(text) => answer(StatusCode::OK, "done", &text),
-        OrderAnswer::Refused(text) => answer(StatusCode::CONFLICT, "refused", &text),
-        OrderAnswer::NotNow(text) => answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", &text),
-        OrderAnswer::Unknown(text) => answer(StatusCode::GATEWAY_TIMEOUT, "unknown", &text),
-        OrderAnswer::Leader(_) => {
-            answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", "the leader has changed")
+    let drained: Vec<u32> = others.iter().filter(|s| s.draining).map(|s| s.seat).collect();
+    if !wanted.force
+        && let last @ 1.. = hand_over::last_copies(ctx, node_id, &drained).await.len()
+    {
+        // Refusals that --force does not lift come first.
+        send(ctx, Order::Drain(node_id, true), true).await?;
+        let advice = match shard_status(ctx).needed_copies {
+            1 => "raise `copies` or the `capacity` of another server",
+            _ => "start or undrain the other servers",
+        };
+        return Err(AdminError::refused(format!(
+            "server {node_id} has the last live copy of {last} of {SLOTS} slots of the history, \
+             which nobody can read while it is stopped: {advice} and run `rustchat status --wait \
+             settled`, or add --force"
+        )));
+    }
+    Ok(done(&send(ctx, Order::Drain(node_id, true), wanted.dry_run).await?))
+}
+
+async fn remove(
+    ctx: &ServerContext,
+    node_id: u32,
+    wanted: &OrderRequest,
+) -> Result<Response, AdminError> {
+    // No history moves for a removal that would be refused.
+    let outlook = send(ctx, Order::Remove(node_id), true).await?;
+    if wanted.dry_run {
+        let history = hand_over::preview(ctx, node_id, wanted.accept_loss)?;
+        return Ok(done(&history.map(|more| format!("{outlook}; {more}")).unwrap_or(outlook)));
+    }
+    if ctx.node.read_barrier().await.is_err() {
+        return Err(AdminError::unavailable("no majority answered in time"));
+    }
+    match hand_over::advance(ctx, node_id, wanted.accept_loss).await? {
+        HandOver::Done => Ok(done(&send(ctx, Order::Remove(node_id), false).await?)),
+        HandOver::Moving(text) => {
+            let body = json!({ "moving": true, "result": "not_now", "text": text });
+            let mut response = document(StatusCode::SERVICE_UNAVAILABLE, &body);
+            response.extensions_mut().insert(AnswerText(text));
+            Ok(response)
         }
     }
 }
 
-/// Whether the other voters that answer are all drained. Only a server itself knows of its drain.
-async fn all_others_are_drained(state: &AdminState, node_id: u32) -> bool {
-    let own = vec![state.client().to_owned()];
-    let rows = ask_all(own, limits::ADMIN_ASKS, None, state.security()).await;
-    let answers = rows.iter().filter_map(NodeReport::fresh);
-    let mut others = answers.filter(|s| s.seat != node_id && s.role != Role::Learner).peekable();
-    others.peek().is_some() && others.all(|s| s.draining)
-}
-
 /// Converts a command. A new address without ports keeps those in `members`.
-fn parse_order(wanted: OrderRequest, members: &[MemberView]) -> Result<Ordered, String> {
+fn parse_order(wanted: &OrderRequest, members: &[MemberView]) -> Result<Ordered, String> {
     let node_id = || wanted.node_id.ok_or_else(|| "no node ID".to_owned());
     let host = || wanted.host.clone().filter(|host| !host.is_empty()).ok_or("no host");
     let order = match wanted.order {

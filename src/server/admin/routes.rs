@@ -61,6 +61,7 @@ fn commands() -> Router<AdminState> {
         .route("/v1/links", post(links::handle))
         .route("/v1/rooms", get(rooms::list).post(rooms::handle))
         .route("/v1/retention", get(space::show_retention).post(space::set_retention))
+        .route("/v1/retention/scrub", post(space::scrub))
         .route("/v1/quotas", get(space::show_quotas).post(space::set_quota))
         .route("/v1/verify", post(verify::run))
 }
@@ -73,6 +74,8 @@ struct ProbeQuery {
     /// Leave out checks that fail on all nodes at once, so that a load balancer does not remove
     /// them all.
     local: Option<String>,
+    /// Also fail while copies of the history are missing.
+    copies: Option<String>,
 }
 
 async fn livez(State(state): State<AdminState>) -> Response {
@@ -82,7 +85,10 @@ async fn livez(State(state): State<AdminState>) -> Response {
 async fn readyz(State(state): State<AdminState>, Query(wanted): Query<ProbeQuery>) -> Response {
     let mut checks = health::live(state.silence());
     match state.statement(None) {
-        Some(status) => checks.extend(health::ready(&status)),
+        Some(status) => {
+            checks.extend(health::ready(&status));
+            checks.extend(wanted.copies.is_some().then(|| health::copies(&status)));
+        }
         None => checks.push(Check::new("storage", false, "it is being opened")),
     }
     let mut left_out: Vec<&str> = wanted.exclude.split(',').collect();

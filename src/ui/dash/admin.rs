@@ -98,13 +98,28 @@ pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, b
     if !lives {
         lines.push((format!("n{} does not answer.", action.node_id()), true));
     }
+    lines.extend(history(state, action));
     lines
+}
+
+/// What the change means for a sharded history.
+fn history(state: &ClusterView, action: Action) -> Option<(String, bool)> {
+    let shards = crate::report::shards::sharded(&state.rows)?;
+    let own = shards.server(action.node_id())?;
+    let (slots, text, warns) = match action {
+        Action::Remove(_) if own.is_up => (own.held, "to hand over first; keep dash open", false),
+        Action::Remove(_) => (own.held & shards.unreachable(), "without a live copy", true),
+        Action::Drain(node_id) => (shards.last_copies(node_id), "without another live copy", true),
+        _ => return None,
+    };
+    (!slots.is_empty())
+        .then(|| (format!("History:     {} of its slots {text}", slots.len()), warns))
 }
 
 /// Whether the node votes, according to the most up-to-date member list.
 fn votes(state: &ClusterView, node_id: u32) -> bool {
     let members = state.rows.iter().filter_map(NodeReport::fresh).max_by_key(|s| s.applied);
     let members = members.map(|s| s.members.as_slice()).unwrap_or_default();
-    let of_seat = members.iter().filter(|m| m.server.seat == node_id);
-    members.is_empty() || of_seat.clone().any(|m| m.voter)
+    let with_node_id = members.iter().filter(|m| m.server.seat == node_id);
+    members.is_empty() || with_node_id.clone().any(|m| m.voter)
 }

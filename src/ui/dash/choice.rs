@@ -21,16 +21,19 @@ pub(crate) enum View {
     Links,
     /// Clients, as numbers.
     Sessions,
+    /// Each node's part of the history.
+    Shards,
 }
 
 impl View {
-    /// In the order of the keys 1 to 5.
-    pub(crate) const ALL: [(Self, &'static str); 5] = [
+    /// In the order of the keys 1 to 6.
+    pub(crate) const ALL: [(Self, &'static str); 6] = [
         (Self::Nodes, "nodes"),
         (Self::Timeline, "timeline"),
         (Self::Matrix, "matrix"),
         (Self::Links, "links"),
         (Self::Sessions, "sessions"),
+        (Self::Shards, "shards"),
     ];
 }
 

@@ -21,10 +21,12 @@ pub(super) enum When {
     Replay,
     /// With `--admin`.
     Admin,
+    /// While the history is sharded.
+    Sharded,
 }
 
 /// The keys, what they do, and when they are active.
-pub(super) const KEYS: [(&[&str], &str, When); 23] = [
+pub(super) const KEYS: [(&[&str], &str, When); 24] = [
     (&["q"], "quit", When::Always),
     (&["?"], "this help", When::Always),
     (&["j", "k"], "select the next or previous server; or scroll", When::Always),
@@ -34,6 +36,7 @@ pub(super) const KEYS: [(&[&str], &str, When); 23] = [
     (&["Tab"], "switch between servers and timeline", When::Always),
     (&["1", "2", "3"], "servers, timeline, connections between servers", When::Always),
     (&["4", "5"], "links to other clusters, sessions", When::Always),
+    (&["6"], "each server's part of the history", When::Sharded),
     (&["/"], "show only lines with this text", When::Always),
     (&["s"], "sort by ID, role, lag, age of the answer", When::Always),
     (&["f"], "freeze or resume the screen", When::Always),
@@ -52,11 +55,12 @@ pub(super) const KEYS: [(&[&str], &str, When); 23] = [
 
 /// Whether a key of [`KEYS`] is active now.
 #[must_use]
-pub(super) const fn is_useful(model: &Model, when: When) -> bool {
+pub(super) fn is_useful(model: &Model, when: When) -> bool {
     match when {
         When::Always => true,
         When::Replay => model.replay.is_some(),
         When::Admin => model.admin,
+        When::Sharded => crate::report::shards::sharded(&model.shown().rows).is_some(),
     }
 }
 
@@ -129,7 +133,7 @@ fn choose(model: &mut Model, code: KeyCode) {
         }
         KeyCode::Enter => choice.detail = !choice.detail,
         KeyCode::Tab | KeyCode::BackTab => choice.in_timeline = !choice.in_timeline,
-        KeyCode::Char(digit @ '1'..='5') => {
+        KeyCode::Char(digit @ '1'..='6') => {
             let place = digit as usize - '1' as usize;
             if let Some((view, _)) = View::ALL.get(place) {
                 (choice.view, choice.detail, choice.help) = (*view, false, false);

@@ -15,6 +15,7 @@ mod links;
 mod panes;
 mod player;
 mod run;
+mod shards;
 mod table;
 mod views;
 

@@ -2,9 +2,9 @@
 
 use super::choice::View;
 use super::figures::{Line, one};
-use super::keys::{KEYS, is_useful};
+use super::keys::{KEYS, When, is_useful};
 use super::update::Model;
-use super::{admin, head, links, panes, table, views};
+use super::{admin, head, links, panes, shards, table, views};
 use crate::ui::theme::{Role, Theme};
 use crate::ui::{cells, paint};
 use ratatui::Frame;
@@ -15,6 +15,8 @@ const SMALLEST: (usize, usize) = (40, 8);
 const PLAIN_EVENTS: usize = 12;
 /// The timeline gets this many lines before anything else is shown below the nodes.
 const TIMELINE: usize = 4;
+/// Lines of the curves and the leader strip, with the blank ones around them.
+const CHARTS: usize = 6;
 
 pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     let area = frame.area();
@@ -37,6 +39,8 @@ pub(crate) fn plain(model: &Model, width: usize) -> String {
     let mut lines = head::lines(model, width);
     lines.push(Line::new());
     lines.extend(table::lines(model, width));
+    lines.extend(shards::summary(model.shown(), width));
+    lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
     lines.push(Line::new());
     // A single observation has no curves.
@@ -81,6 +85,7 @@ fn body(model: &Model, width: usize, room: usize) -> Vec<Line> {
         View::Matrix => views::matrix(state),
         View::Links => links::all(state, width),
         View::Sessions => views::sessions(state),
+        View::Shards => shards::all(state, width),
         View::Nodes => nodes(model, width, room),
     };
     lines.truncate(room);
@@ -100,9 +105,15 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<Line> {
         lines.extend(place.map_or_else(Vec::new, |place| views::detail(state, place)));
         return lines;
     }
-    let panel = links::panel(state, width);
-    if lines.len() + panel.len() + TIMELINE <= room {
-        lines.extend(panel);
+    let panels = [
+        (links::panel(state, width), TIMELINE),
+        (shards::summary(state, width), TIMELINE),
+        (shards::servers(state, width), TIMELINE + CHARTS),
+    ];
+    for (panel, reserved) in panels {
+        if lines.len() + panel.len() + reserved <= room {
+            lines.extend(panel);
+        }
     }
     let mut rest = room - lines.len();
     let mut below = Vec::new();
@@ -193,8 +204,10 @@ fn foot(model: &Model, width: usize) -> Line {
         chosen += " wide: h l scroll";
     }
     let replay = if model.replay.is_some() { "  Space ← → play" } else { "" };
-    let keys =
-        format!("  q quit  ? help  Enter detail  Tab pane  1-5 views  / filter  f freeze{replay}");
+    let last = if is_useful(model, When::Sharded) { 6 } else { 5 };
+    let keys = format!(
+        "  q quit  ? help  Enter detail  Tab pane  1-{last} views  / filter  f freeze{replay}"
+    );
     let room = width.saturating_sub(cells::width(&chosen));
     vec![(chosen, Role::Warning), (cells::clip(&keys, room), Role::Dim)]
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(15);
 
 #[test]
-fn leadership_goes_where_it_is_told_and_success_means_that_it_is_there() {
+fn a_successful_transfer_means_that_the_target_leads() {
     let cluster = Cluster::start(3);
     let before = cluster.healthy();
     let to = follower(&cluster);
@@ -23,7 +23,7 @@ fn leadership_goes_where_it_is_told_and_success_means_that_it_is_there() {
     let said = cluster.fails(5, &["leader", "transfer", &to.to_string()]);
     assert!(said.contains("leads already"), "{said}");
     let said = cluster.fails(5, &["leader", "transfer", "9"]);
-    assert!(said.contains("server 9 is no voter"), "{said}");
+    assert!(said.contains("server 9 is not a voter"), "{said}");
 
     cluster.done(&["leader", "step-down"]);
     assert_ne!(cluster.leader().seat, to);

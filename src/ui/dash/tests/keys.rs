@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::ui::dash::admin::{Action, Dialog, consequence};
-use crate::ui::dash::keys::KEYS;
+use crate::ui::dash::keys::{KEYS, When};
 use crate::ui::dash::update::{Play, Replay};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -40,8 +40,8 @@ fn every_key_in_the_help_does_something_that_is_seen() {
     let mut model = busy();
     press(&mut model, "?");
     let help = screen(&model, 120, 40);
-    for (keys, what, _) in KEYS {
-        assert!(help.contains(what), "{what:?} is not in\n{help}");
+    for (keys, what, when) in KEYS {
+        assert_eq!(help.contains(what), when != When::Sharded, "{what:?} in\n{help}");
         for key in keys {
             let mut model = busy();
             // Start from a state that this key changes.
@@ -136,7 +136,7 @@ fn a_change_is_refused_without_admin() {
 }
 
 #[test]
-fn a_change_tells_the_quorum_and_wants_the_name_typed() {
+fn a_change_shows_the_quorum_and_needs_the_name_typed() {
     let mut model = healthy();
     model.admin = true;
     type_in(&mut model, "jX");

@@ -60,7 +60,7 @@ fn several() -> Vec<LinkView> {
 }
 
 #[test]
-fn links_that_are_trusted_stand_below_the_nodes_and_what_is_wrong_first() {
+fn trusted_links_are_listed_below_the_servers_with_faults_first() {
     let model = linked(&several());
     for (width, height) in [(80, 24), (120, 40)] {
         let shown = screen(&model, width, height);
@@ -85,7 +85,7 @@ fn links_that_are_trusted_stand_below_the_nodes_and_what_is_wrong_first() {
 }
 
 #[test]
-fn there_is_no_panel_without_a_link_and_it_has_an_end_with_many() {
+fn the_link_panel_is_hidden_when_empty_and_bounded_when_full() {
     let seen = LinkView { name: String::new(), ..link(4, "harbour", "seen", "idle") };
     for map in [vec![], vec![seen]] {
         let shown = screen(&linked(&map), 80, 24);
@@ -97,7 +97,7 @@ fn there_is_no_panel_without_a_link_and_it_has_an_end_with_many() {
 }
 
 #[test]
-fn a_view_of_its_own_has_all_that_were_heard() {
+fn the_links_view_lists_all_discovered_clusters() {
     let mut model = linked(&several());
     super::keys::type_in(&mut model, "4");
     let shown = screen(&model, 80, 24);

@@ -4,6 +4,7 @@ mod keys;
 mod links;
 mod rows;
 mod screens;
+mod shards;
 mod tapes;
 
 use super::model::ClusterView;

@@ -68,7 +68,7 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
 }
 
 #[test]
-fn what_happened_before_the_screen_opened_is_not_played() {
+fn events_from_before_the_start_are_not_replayed() {
     let mut model = Model::new(vec![address(1)], NOW);
     update(&mut model, Msg::Poll(NOW));
     let mut leader = status(1, "leader", 41, Some(1));
@@ -78,7 +78,7 @@ fn what_happened_before_the_screen_opened_is_not_played() {
 }
 
 #[test]
-fn nobody_is_asked_twice_at_once_and_all_more_often_while_nobody_leads() {
+fn polls_do_not_overlap_and_speed_up_without_a_leader() {
     let mut model = healthy();
     update(&mut model, Msg::Poll(NOW + 500));
     assert!(state(&model).nodes.iter().all(|node| node.asking));
@@ -105,7 +105,7 @@ fn only_new_events_are_asked_for() {
 }
 
 #[test]
-fn an_answer_too_old_is_not_now() {
+fn a_stale_answer_is_not_shown_as_current() {
     let mut model = healthy();
     update(&mut model, Msg::Now(NOW + 2600));
     assert_eq!(verdict(&model), Verdict::Unreachable);
@@ -156,7 +156,7 @@ fn a_node_that_waits_for_its_database_is_shown_with_its_cause() {
 }
 
 #[test]
-fn what_others_heard_is_remembered_when_they_can_tell_no_more() {
+fn the_last_contact_is_kept_when_peers_stop_reporting_it() {
     let mut model = electing();
     let mut cut = status(2, "follower", 42, None);
     cut.peers[0] = PeerView { seat: 1, ..PeerView::default() };
@@ -180,7 +180,7 @@ fn an_old_leader_beside_a_new_one_is_called_stale() {
 }
 
 #[test]
-fn nobody_elected_for_long_is_told_with_what_is_in_the_way() {
+fn a_long_election_shows_what_blocks_it() {
     let mut model = electing();
     update(&mut model, Msg::Now(NOW + 9000));
     for node_id in 2..=3 {
@@ -199,7 +199,7 @@ fn nobody_elected_for_long_is_told_with_what_is_in_the_way() {
 }
 
 #[test]
-fn nobody_at_all_is_told_with_every_error() {
+fn a_total_outage_shows_every_error() {
     let mut model = Model::new(vec![address(1), address(2)], NOW);
     update(&mut model, Msg::Poll(NOW));
     assert!(screen(&model, 80, 24).contains("ASKING"));

@@ -41,7 +41,7 @@ fn text(tape: &[Round]) -> String {
 }
 
 #[test]
-fn what_is_written_is_read_again() {
+fn a_recording_round_trips() {
     let tape = tape();
     assert_eq!(read_all(&text(&tape)).unwrap(), tape);
     assert!(text(&tape).lines().all(|line| line.contains("\"verdict\":\"healthy\"")));
@@ -112,7 +112,7 @@ fn steps_go_on_and_back() {
 }
 
 #[test]
-fn a_long_recording_is_left_backwards_as_it_was_entered() {
+fn rewinding_a_long_recording_gives_the_same_states() {
     let long: Vec<Round> = (0..300)
         .map(|n| {
             let mut round = tape()[usize::from(n % 2 == 1) * 9].clone();
