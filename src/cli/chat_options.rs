@@ -139,7 +139,7 @@ mod tests {
         let again = options.reload.unwrap()().unwrap_err();
         for why in [
             "chat.toml:1: theme: no theme \"pink\"",
-            "chat.toml:2: time: \"%\" is no format",
+            "chat.toml:2: time: \"%\" is not a time format",
             "chat.toml:5: \"ctrl+T\" is the same key as \"ctrl+t\" above",
             "chat.toml:6: no action \"fly\"",
         ] {
