@@ -12,12 +12,6 @@ use serde_json::Value;
 /// Leaves the servers stopped.
 #[track_caller]
 pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
-    assert_eq!(surplus(cluster, history), [], "servers with surplus texts");
-}
-
-/// The same, but returns the servers with other texts, and how many each has.
-#[track_caller]
-pub fn surplus(cluster: &mut Sharded, history: &History) -> Vec<(u32, usize)> {
     let map = wait_until(SOON, "the released slots are dropped", || {
         let map = cluster.settled();
         let is_done =
@@ -25,12 +19,11 @@ pub fn surplus(cluster: &mut Sharded, history: &History) -> Vec<(u32, usize)> {
         is_done.then_some(map)
     });
     cluster.same_state();
-    let surplus = cluster.stop_and_dump_all().into_iter().map(|(node_id, stored)| {
+    for (node_id, stored) in cluster.stop_and_dump_all() {
         let held = map.server(node_id).unwrap().held;
         assert_complete(node_id, &stored, held, history);
-        (node_id, count_surplus(&stored, held, history))
-    });
-    surplus.filter(|(_, count)| *count > 0).collect()
+        assert_eq!(count_surplus(&stored, held, history), 0, "surplus texts on server {node_id}");
+    }
 }
 
 fn has_dropped(log: &str, plan: u64, kept: Slots) -> bool {

@@ -130,7 +130,7 @@ impl History {
     /// Sends short bodies of any kind, and waits until all are committed.
     pub fn send(&mut self, cluster: &Cluster, node_id: u32, bodies: &[(Target, Body)]) {
         let mut session = None;
-        for frame in bodies.chunks(2000) {
+        for frame in bodies.chunks(limits::ENTRY_MESSAGES) {
             let before = self.sent;
             wait_until(SOON, "the messages are acknowledged", || {
                 let mut raw = session.take().unwrap_or_else(|| self.connect(cluster, node_id));
