@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
 /// How often the stream is measured. The median counts.
-pub(super) const STREAMS: u32 = 5;
+const STREAMS: u32 = 5;
 /// Longest wait for the servers to finish their deferred work, and how much is added for each
 /// million messages. On a busy machine the servers may never look idle.
 const SETTLE: Duration = Duration::from_secs(5);

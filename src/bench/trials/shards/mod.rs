@@ -10,7 +10,7 @@ pub(crate) use report::{Bounds, ShardsReport};
 
 use super::cluster_control::{ClusterControl, settled};
 use super::history::load::{self, Loaded};
-use super::history::{self, Plan, STREAMS};
+use super::history::{self, Plan};
 use crate::bench::clients::{DEADLINE, close_all};
 use crate::bench::measure::statuses_of;
 use crate::bench::progress::print_line;
@@ -33,21 +33,23 @@ pub(crate) struct Cluster<'a> {
     pub control: &'a mut dyn ClusterControl,
 }
 
-/// Runs the job. Before a server is added, the latency is measured for `baseline`.
+/// Runs the job. Each stream is measured `rounds` times, and the latency before a server is added
+/// for `baseline`.
 ///
 /// # Errors
 /// Clients cannot register, or fail later, or the history does not get to its servers.
 pub(crate) async fn run(
     (mut sharded, unsharded): (Cluster<'_>, Cluster<'_>),
+    rounds: u32,
     baseline: Duration,
     bounds: Bounds,
 ) -> anyhow::Result<ShardsReport> {
     let plans = [&sharded.plan, &unsharded.plan];
     placed(&sharded.plan.finding).await?;
-    let [empty, empty_unsharded] = streams(plans).await?;
+    let [empty, empty_unsharded] = streams(plans, rounds).await?;
     let (unused, load_unsharded) = fill(&unsharded.plan).await?;
     let (loaded, load) = fill(&sharded.plan).await?;
-    let [full, full_unsharded] = streams(plans).await?;
+    let [full, full_unsharded] = streams(plans, rounds).await?;
     close(unused).await;
     let views = placed(&sharded.plan.finding).await?;
     futures::future::join_all(plans.map(idle)).await;
@@ -71,9 +73,9 @@ impl Cluster<'_> {
 }
 
 /// Measures the clusters in turn, so that a change in the machine's speed affects both.
-async fn streams(plans: [&Plan; 2]) -> anyhow::Result<[Rates; 2]> {
+async fn streams(plans: [&Plan; 2], rounds: u32) -> anyhow::Result<[Rates; 2]> {
     let mut rates = [Vec::new(), Vec::new()];
-    for _ in 0..STREAMS {
+    for _ in 0..rounds {
         for (plan, rates) in plans.iter().zip(&mut rates) {
             rates.push(history::one_stream(plan).await?);
         }

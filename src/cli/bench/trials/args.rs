@@ -159,6 +159,9 @@ pub struct ShardsArgs {
     /// Number of messages to send for measuring the speed, before and after storing
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..))]
     pub messages: u64,
+    /// How often to measure each speed; the median counts
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = value_parser!(u32).range(1..=100))]
+    pub rounds: u32,
     /// Number of local pages to read, of 50 old messages each, and of remote ones
     #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub pages: u32,

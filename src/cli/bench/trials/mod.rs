@@ -105,7 +105,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
         max_slowdown: args.max_slowdown,
     };
     let baseline = Duration::from_secs(args.seconds);
-    let report = shards::run((sharded, unsharded), baseline, bounds).await?;
+    let report = shards::run((sharded, unsharded), args.rounds, baseline, bounds).await?;
     show(args.json, &report, &report.text(), report.verdict.as_ref())
 }
 
