@@ -279,7 +279,8 @@ fn a_history_is_stored_and_read_again() {
 #[test]
 fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
     let words = ["shards", "--stored", "3000", "--users", "16", "--messages", "50", "--rounds=1"];
-    let more = ["--pages", "20", "--seconds", "1", "--max-slowdown", "1e-9", "--max-remote", "1e9"];
+    let more =
+        ["--pages=20", "--rate=20", "--seconds=1", "--max-slowdown=1e-9", "--max-remote=1e9"];
     let (code, shards) = report(&[&words[..], &more].concat());
     assert_eq!((code, &shards["job"]), (Some(1), &"shards".into()), "a bound was missed");
     assert_eq!(shards["verdict"]["why"].as_array().unwrap().len(), 1, "{shards}");

@@ -10,19 +10,26 @@ use anyhow::Context;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
-/// Messages per second.
-const RATE: u32 = 1000;
 /// The capacity of the new server.
 const CAPACITY: u32 = 1;
+
+/// The messages whose latency is measured.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Traffic {
+    /// Messages per second.
+    pub rate: u32,
+    /// How long they are sent before the server is added.
+    pub baseline: Duration,
+}
 
 /// `history_bytes` is the size of one whole copy.
 pub(super) async fn run(
     cluster: &mut Cluster<'_>,
-    baseline: Duration,
+    Traffic { rate, baseline }: Traffic,
     history_bytes: f64,
 ) -> anyhow::Result<Growth> {
     let mut finding = cluster.plan.finding.clone();
-    let mut probe = Probe::start(&finding, 0).await?.at_rate(RATE);
+    let mut probe = Probe::start(&finding, 0).await?.at_rate(rate);
     let before = probe.flow(tokio::time::sleep(baseline)).await?;
     let old = placed(&finding).await?;
     print_line(cluster.plan.progress, "adding a server");
@@ -46,7 +53,7 @@ pub(super) async fn run(
         share_slots: share(CAPACITY, CAPACITY) * SLOTS as f64,
         moved_slots: moved_slots(from, to),
         move_s,
-        rate: RATE,
+        rate,
         before: Latency::of(&before),
         during: Latency::of(&during),
     })

@@ -6,6 +6,7 @@ mod growth;
 mod pages;
 mod report;
 
+pub(crate) use growth::Traffic;
 pub(crate) use report::{Bounds, ShardsReport};
 
 use super::cluster_control::{ClusterControl, settled};
@@ -33,15 +34,14 @@ pub(crate) struct Cluster<'a> {
     pub control: &'a mut dyn ClusterControl,
 }
 
-/// Runs the job. Each stream is measured `rounds` times, and the latency before a server is added
-/// for `baseline`.
+/// Runs the job. Each stream is measured `rounds` times.
 ///
 /// # Errors
 /// Clients cannot register, or fail later, or the history does not get to its servers.
 pub(crate) async fn run(
     (mut sharded, unsharded): (Cluster<'_>, Cluster<'_>),
     rounds: u32,
-    baseline: Duration,
+    traffic: Traffic,
     bounds: Bounds,
 ) -> anyhow::Result<ShardsReport> {
     let plans = [&sharded.plan, &unsharded.plan];
@@ -61,7 +61,7 @@ pub(crate) async fn run(
     let map = views.first().context("no server answers")?;
     let pages = pages::run(&sharded.plan, &loaded.readers, map).await?;
     close(loaded).await;
-    let growth = growth::run(&mut sharded, baseline, reference.bytes_of_a_server()).await?;
+    let growth = growth::run(&mut sharded, traffic, reference.bytes_of_a_server()).await?;
     Ok(ShardsReport::of(&sharded.plan, (figures, reference), pages, growth).judged(bounds))
 }
 

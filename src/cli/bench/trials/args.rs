@@ -165,6 +165,9 @@ pub struct ShardsArgs {
     /// Number of local pages to read, of 50 old messages each, and of remote ones
     #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub pages: u32,
+    /// Messages per second before and while a server is added
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=1_000_000))]
+    pub rate: u32,
     /// How long to measure the latency before a server is added, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = value_parser!(u64).range(1..=86_400))]
     pub seconds: u64,

@@ -104,8 +104,8 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
         max_remote_ms: args.max_remote,
         max_slowdown: args.max_slowdown,
     };
-    let baseline = Duration::from_secs(args.seconds);
-    let report = shards::run((sharded, unsharded), args.rounds, baseline, bounds).await?;
+    let traffic = shards::Traffic { rate: args.rate, baseline: Duration::from_secs(args.seconds) };
+    let report = shards::run((sharded, unsharded), args.rounds, traffic, bounds).await?;
     show(args.json, &report, &report.text(), report.verdict.as_ref())
 }
 
