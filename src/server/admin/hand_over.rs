@@ -54,7 +54,7 @@ pub(super) async fn advance(
     loop {
         // A first plan could give the server copies that the others then drop.
         let is_up = ctx.node.live().into_iter().any(|id| crate::raft::node_id_of(id) == node_id);
-        let awaits_plan = is_up && is_first_plan_due(ctx);
+        let awaits_plan = is_up && is_first_plan_due(ctx).await;
         let shards = shard_status(ctx);
         let pending = pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id))?;
         // Also if nothing is pending: no later plan or removal may count on this server.

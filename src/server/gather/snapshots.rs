@@ -30,7 +30,7 @@ impl SnapshotSource for Snapshots {
         let ctx = self.0.upgrade().ok_or_else(stopped)?;
         let is_voter = ctx.status().members.iter().any(|one| one.raft_id == target && one.voter);
         // Before the first plan it would get all history, for which it may have no room.
-        if !is_voter && shards::is_first_plan_due(&ctx) {
+        if !is_voter && shards::is_first_plan_due(&ctx).await {
             return Err(SourceError::NotNow("the history is about to be sharded".into()));
         }
         let view = View::open(Holder::of(&ctx)).await.ok_or_else(stopped)?;

@@ -19,7 +19,7 @@ use super::context::{ServerContext, lock};
 use super::replica::StateReader;
 use crate::chat::command::Command;
 use crate::chat::shards::{SLOTS, ShardCommand, ShardMap, ranges, slot_of};
-use crate::chat::state::State;
+use crate::chat::state::{SHARDS_FORMAT, State};
 use crate::raft::node_id_of;
 use crate::wire::log;
 use rand::seq::IteratorRandom as _;
@@ -107,12 +107,19 @@ pub(super) async fn run(ctx: Arc<ServerContext>) {
     }
 }
 
-/// Whether this leader is about to shard the history, so that a new server will not need all of it.
-pub(super) fn is_first_plan_due(ctx: &ServerContext) -> bool {
+/// Whether the leader is about to shard the history. Asks the members, because followers keep no
+/// survey before the first plan.
+pub(super) async fn is_first_plan_due(ctx: &ServerContext) -> bool {
+    let format = ctx.setup.state.read(|r| r.state.meta().format);
+    if format < SHARDS_FORMAT || ctx.shards.map().is_sharded() {
+        return false;
+    }
+    let mut survey = Survey::default();
+    rounds::ask(ctx, &mut survey).await;
     let status = ctx.status();
     let is_member = |node_id| status.members.iter().any(|member| member.server.seat == node_id);
     let others = status.peers.iter().filter(|peer| peer.live && is_member(peer.seat)).count();
-    !ctx.shards.map().is_sharded() && lock(&ctx.shards.survey).calls_for_shards(others + 1)
+    survey.calls_for_shards(others + 1)
 }
 
 /// Node ID of another running voter whose log has all entries after `index`.

@@ -80,7 +80,7 @@ pub(super) async fn run(ctx: &ServerContext) {
 
 /// One round. It takes the applied membership, which is not older than the map that was read
 /// before: a removal that is not committed may be undone, but its copies would be forgotten.
-async fn ask(ctx: &ServerContext, survey: &mut Survey) {
+pub(super) async fn ask(ctx: &ServerContext, survey: &mut Survey) {
     let Membership { configs, members } =
         Membership::decode(ctx.store.checkpoint().membership).unwrap_or_default();
     let own = progress(ctx);
