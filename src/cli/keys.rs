@@ -47,7 +47,7 @@ pub enum KeysCommand {
     Node {
         /// Node ID of the server
         #[arg(value_name = "ID")]
-        seat: u32,
+        node_id: u32,
         /// Replace its present key; a running server loads the new one by itself
         #[arg(long)]
         renew: bool,
@@ -76,7 +76,7 @@ pub enum KeysCommand {
 pub(super) fn run(command: &KeysCommand) -> Outcome {
     match command {
         KeysCommand::Init { place, cluster } => init(place, cluster.as_deref()),
-        KeysCommand::Node { seat: node_id, renew, place } => node(*node_id, *renew, place),
+        KeysCommand::Node { node_id, renew, place } => node(*node_id, *renew, place),
         KeysCommand::Show { place, state } => show(place, state.as_deref()),
         KeysCommand::Forget { which, state } => forget(which, state.as_deref()),
     }

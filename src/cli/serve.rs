@@ -233,7 +233,7 @@ fn server_config(
     data: &Data,
     shards: watch::Receiver<ShardSettings>,
 ) -> ServerConfig {
-    let seat = |node: &Node| raft::NodeConfig {
+    let node_config = |node: &Node| raft::NodeConfig {
         node_id: node.node_id,
         host: node.host.clone(),
         peer: node.peer,
@@ -246,7 +246,7 @@ fn server_config(
         founding_id: data.id,
         first_commands: Vec::new(),
         node_id: running.own.node_id,
-        nodes: running.nodes.nodes.iter().map(seat).collect(),
+        nodes: running.nodes.nodes.iter().map(node_config).collect(),
         client_listen: running.client_listen,
         peer_listen: running.peer_listen,
         admin_listen: running.admin.value,

@@ -20,7 +20,7 @@ pub(crate) enum Query {
 
 /// The result of a query: seqs or messages.
 #[derive(Debug, Default)]
-pub(crate) struct Answer {
+pub(crate) struct QueryResult {
     pub seqs: Vec<(ConversationId, u64)>,
     /// In order of seq, one for each message.
     pub runs: Vec<Run>,

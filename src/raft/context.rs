@@ -1,7 +1,7 @@
 //! Handles and facts that several parts of a node share.
 
-use super::bootstrap::RETRY;
 use super::conditions::Conditions;
+use super::election::RETRY;
 use super::events::Events;
 use super::log_size::LogSize;
 use super::peers::{Mesh, Resolver};

@@ -1,8 +1,9 @@
 //! The life cycle of a node: it waits until its cluster is founded or admits it, runs openraft, and
 //! stops when it cannot continue.
 
-use super::bootstrap::{self, ElectionStep, ElectionView, Elections, Founders};
+use super::bootstrap::{self, Founders};
 use super::context::{LEASE, Leader, NodeContext, Raft};
+use super::election::{ElectionStep, ElectionView, Elections};
 use super::handshake;
 use super::log_storage::LogStorage;
 use super::network::Network;
@@ -38,7 +39,7 @@ fn settings(name: &str) -> Config {
         election_timeout_min: 750,
         election_timeout_max: 1500,
         enable_pre_vote: Some(true),
-        // `bootstrap` enables elections when a majority is connected.
+        // `election` enables elections when a majority is connected.
         enable_elect: false,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),

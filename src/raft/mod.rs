@@ -16,6 +16,7 @@ mod compaction;
 mod conditions;
 mod context;
 mod data_check;
+mod election;
 mod event_files;
 mod events;
 mod format;

@@ -69,7 +69,7 @@ impl Node {
         machine: Box<dyn Machine>,
         token: CancellationToken,
     ) -> Result<Self, StartError> {
-        if !config.nodes.iter().any(|seat| seat.node_id == config.node_id) {
+        if !config.nodes.iter().any(|node| node.node_id == config.node_id) {
             return Err(StartError::Config(format!(
                 "node ID {} is not in nodes.conf",
                 config.node_id

@@ -154,7 +154,7 @@ fn hints_are_of_the_node_that_signed_them_and_nothing_else_passes() {
         assert_eq!(Hint::verify(&words, 2, &signature, now), Some(west));
         let later = now + (u32::try_from(VALID_DAYS).unwrap() + 1) * DAY;
         assert_eq!(Hint::verify(&words, 2, &signature, later), None, "no longer vouched for");
-        assert_eq!(Hint::verify(&words, 1, &signature, now), None, "of another seat");
+        assert_eq!(Hint::verify(&words, 1, &signature, now), None, "of another server");
         let mut other = signature;
         other[rng.random_range(0..SIGNATURE_BYTES)] ^= 1 << rng.random_range(0..8);
         assert_ne!(Hint::verify(&words, 2, &other, now), Some(west));

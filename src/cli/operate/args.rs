@@ -83,7 +83,7 @@ pub enum MemberCommand {
     Add {
         /// Node ID of the new server: from 1 to 999, and not in use
         #[arg(value_name = "ID")]
-        seat: u32,
+        node_id: u32,
         /// Address or host name at which clients and the other servers reach it
         host: String,
         /// Its TCP port for clients
@@ -102,7 +102,7 @@ pub enum MemberCommand {
     Address {
         /// Node ID of the member
         #[arg(value_name = "ID")]
-        seat: u32,
+        node_id: u32,
         /// Its new address or host name
         host: String,
         /// Its TCP port for clients [default: unchanged]
@@ -121,7 +121,7 @@ pub enum MemberCommand {
     Promote {
         /// Node ID of the learner
         #[arg(value_name = "ID")]
-        seat: u32,
+        node_id: u32,
         #[command(flatten)]
         order: OrderArgs,
     },
@@ -130,7 +130,7 @@ pub enum MemberCommand {
     Remove {
         /// Node ID of the server
         #[arg(value_name = "ID")]
-        seat: u32,
+        node_id: u32,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
@@ -172,7 +172,7 @@ pub enum LeaderCommand {
     Transfer {
         /// Node ID of the new leader [default: the server with the most complete log]
         #[arg(value_name = "ID")]
-        seat: Option<u32>,
+        node_id: Option<u32>,
         #[command(flatten)]
         order: OrderArgs,
     },
@@ -187,7 +187,7 @@ pub enum LeaderCommand {
 pub struct DrainArgs {
     /// Node ID of the server
     #[arg(value_name = "ID")]
-    pub seat: u32,
+    pub node_id: u32,
     /// Wait until it has no clients and does not lead
     #[arg(long)]
     pub wait: bool,

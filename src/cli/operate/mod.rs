@@ -50,24 +50,24 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) async fn member(command: &MemberCommand) -> Outcome {
     match command {
         MemberCommand::List { target, json } => member_list(target, *json).await,
-        MemberCommand::Add { seat: node_id, host, client, peer, unresolved, order: how } => {
+        MemberCommand::Add { node_id, host, client, peer, unresolved, order: how } => {
             found(host, *unresolved).await?;
             let wanted = json!({
                 "order": "add", "seat": node_id, "host": host, "client": client, "peer": peer,
             });
             order(how, wanted).await
         }
-        MemberCommand::Address { seat: node_id, host, client, peer, unresolved, order: how } => {
+        MemberCommand::Address { node_id, host, client, peer, unresolved, order: how } => {
             found(host, *unresolved).await?;
             let wanted = json!({
                 "order": "address", "seat": node_id, "host": host, "client": client, "peer": peer,
             });
             order(how, wanted).await
         }
-        MemberCommand::Promote { seat: node_id, order: how } => {
+        MemberCommand::Promote { node_id, order: how } => {
             order(how, json!({ "order": "promote", "seat": node_id })).await
         }
-        MemberCommand::Remove { seat: node_id, yes, accept_loss, order: how } => {
+        MemberCommand::Remove { node_id, yes, accept_loss, order: how } => {
             if !yes && !how.dry_run {
                 confirm(*node_id)?;
             }
@@ -80,7 +80,7 @@ pub(super) async fn member(command: &MemberCommand) -> Outcome {
 pub(super) async fn leader(command: &LeaderCommand) -> Outcome {
     match command {
         LeaderCommand::Show { target, json } => leader_show(target, *json).await,
-        LeaderCommand::Transfer { seat: node_id, order: how } => {
+        LeaderCommand::Transfer { node_id, order: how } => {
             order(how, json!({ "order": "transfer", "seat": node_id })).await
         }
         LeaderCommand::StepDown { order: how } => order(how, json!({ "order": "transfer" })).await,
@@ -96,12 +96,12 @@ fn with_flag(mut wanted: Value, key: &str, is_set: bool) -> Value {
 }
 
 pub(super) async fn undrain(args: &DrainArgs) -> Outcome {
-    order(&args.order, json!({ "order": "undrain", "seat": args.seat })).await
+    order(&args.order, json!({ "order": "undrain", "seat": args.node_id })).await
 }
 
 /// With `--wait`, fails if the server is not drained in time.
 pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
-    let wanted = json!({ "order": "drain", "seat": args.seat });
+    let wanted = json!({ "order": "drain", "seat": args.node_id });
     let end = order(&args.order, with_flag(wanted, "force", force)).await?;
     if !args.wait || args.order.dry_run {
         return Ok(end);
@@ -113,12 +113,12 @@ pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
     let until = Instant::now() + args.timeout;
     loop {
         let rows = ask_all(targets(&target)?, ANSWER_TIMEOUT, None, security).await;
-        let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.seat == args.seat);
+        let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.seat == args.node_id);
         let left = match own {
             Some(s) if s.draining && s.sessions == 0 && s.role != Role::Leader => {
                 print_line(&format!(
                     "server {} has no clients and does not lead: you can stop it",
-                    args.seat
+                    args.node_id
                 ))?;
                 return Ok(End::Done);
             }
@@ -126,7 +126,7 @@ pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
             None => "it does not answer".to_owned(),
         };
         if Instant::now() > until {
-            let text = format!("server {} is not drained yet: {left}", args.seat);
+            let text = format!("server {} is not drained yet: {left}", args.node_id);
             return Err(Failure::text(Kind::Again, text));
         }
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -24,7 +24,7 @@ use super::input::Input;
 use super::line::Line;
 use super::names;
 use super::output::Output;
-use super::query::{Answer, Query};
+use super::query::{Query, QueryResult};
 use crate::chat::ids::{ConversationId, DeviceId, UserId};
 use crate::chat::refusal::Refusal;
 use crate::chat::state::State;
@@ -69,7 +69,7 @@ type Refusable<T = ()> = Result<T, Line>;
 enum Reading {
     Idle,
     Asked,
-    Answered(Answer),
+    Answered(QueryResult),
 }
 
 pub(crate) struct Translator {
@@ -178,7 +178,7 @@ impl Translator {
         }
     }
 
-    pub(crate) fn on_answer(&mut self, answer: Answer) {
+    pub(crate) fn on_answer(&mut self, answer: QueryResult) {
         self.reading = Reading::Answered(answer);
     }
 
@@ -228,7 +228,7 @@ impl Translator {
     }
 
     /// The answer to a query. If it is `None`, the caller runs again when the answer is there.
-    fn read(&mut self, query: Query) -> Option<Answer> {
+    fn read(&mut self, query: Query) -> Option<QueryResult> {
         if let Reading::Answered(answer) = std::mem::replace(&mut self.reading, Reading::Idle) {
             return Some(answer);
         }

@@ -84,7 +84,7 @@ fn copy_all(from: &Path, to: &Path) {
 
 pub(super) struct Cluster {
     pub backend: Backend,
-    pub seats: Vec<NodeConfig>,
+    pub configs: Vec<NodeConfig>,
     pub dir: tempfile::TempDir,
     pub stores: BTreeMap<u32, Arc<dyn Store>>,
     pub nodes: BTreeMap<u32, (Node, CancellationToken)>,
@@ -108,7 +108,7 @@ impl Cluster {
         let store = |node_id| (node_id, open(backend, node_id, &path(node_id)));
         Self {
             backend,
-            seats: (1..=n).map(node).collect(),
+            configs: (1..=n).map(node).collect(),
             stores: (1..=n).map(store).collect(),
             dir,
             nodes: BTreeMap::new(),
@@ -160,12 +160,12 @@ impl Cluster {
 
     pub(super) fn config(&self, node_id: u32, rejoin: bool) -> RaftConfig {
         let store = &self.stores[&node_id];
-        let own = self.seats.iter().find(|s| s.node_id == node_id).unwrap();
+        let own = self.configs.iter().find(|s| s.node_id == node_id).unwrap();
         RaftConfig {
             cluster_name: "west".into(),
             cluster: None,
             node_id,
-            nodes: self.seats.clone(),
+            nodes: self.configs.clone(),
             listen: format!("{}:{}", own.host, own.peer).parse().unwrap(),
             peers: None,
             incarnation: store.identity().incarnation,

@@ -35,7 +35,7 @@ impl Fake {
     /// Connects with the servers in `to`. `say` changes its hellos.
     fn start(cluster: &Cluster, to: &[u32], say: fn(&mut PeerHello)) -> Self {
         let known = |node: &&NodeConfig| node.node_id == 1 || to.contains(&node.node_id);
-        let nodes: Vec<_> = cluster.seats.iter().filter(known).cloned().collect();
+        let nodes: Vec<_> = cluster.configs.iter().filter(known).cloned().collect();
         let listen = format!("{}:{}", nodes[0].host, nodes[0].peer).parse().unwrap();
         let digest = bootstrap::digest(&cluster.config(2, false));
         let hello: MakeHello = Arc::new(move |to_node_id| {

@@ -2,8 +2,8 @@
 
 use super::cluster::{Backend, Cluster, DEADLINE, look_again};
 use crate::limits::PEER_LANE_BYTES;
-use crate::raft::bootstrap;
 use crate::raft::peers::{CallError, Handler, MakeHello, Mesh, MeshConfig, Resolver};
+use crate::raft::{bootstrap, election};
 use crate::wire::peer::{MessageKind, PeerHello};
 use crate::wire::raft::{AppendAnswer, AskVote, VoteAnswer};
 use crate::wire::record::{LogId, Vote};
@@ -36,7 +36,7 @@ impl Handler for Stuck {
 /// Starts a fake server without data under the node ID `node_id`.
 fn take_part(cluster: &Cluster, node_id: u32, handler: Arc<dyn Handler>) -> (Mesh, DropGuard) {
     let (nodes, digest) =
-        (cluster.seats.clone(), bootstrap::digest(&cluster.config(node_id, false)));
+        (cluster.configs.clone(), bootstrap::digest(&cluster.config(node_id, false)));
     let own = nodes.iter().find(|other| other.node_id == node_id).unwrap();
     let listen = format!("{}:{}", own.host, own.peer).parse().unwrap();
     let hello: MakeHello = Arc::new(move |to_node_id| PeerHello {
@@ -115,7 +115,7 @@ async fn a_new_leader_gets_a_grace_period() {
         let asked = Instant::now();
         let elected = ask(&one, MessageKind::Vote, 1, term).await;
         let other = ask(&three, MessageKind::PreVote, 3, term + 1).await;
-        let soon = asked.elapsed() < bootstrap::RETRY;
+        let soon = asked.elapsed() < election::RETRY;
         match (elected, other) {
             (Some(elected), Some(other)) if elected.granted && soon => {
                 assert!(!other.granted, "it deposes who was just elected");

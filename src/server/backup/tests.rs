@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 
 const DEADLINE: Duration = Duration::from_secs(20);
 
-fn seat(own: u8, node_id: u32) -> NodeConfig {
+fn node_config(own: u8, node_id: u32) -> NodeConfig {
     NodeConfig { node_id, host: format!("127.95.{own}.{node_id}"), peer: 24_201, client: 24_101 }
 }
 
@@ -77,7 +77,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
         cluster_name: "west".into(),
         cluster: None,
         node_id: 1,
-        nodes: (1..=n).map(|number| seat(own, number)).collect(),
+        nodes: (1..=n).map(|number| node_config(own, number)).collect(),
         listen: ([127, 95, own, 1], 24_201).into(),
         peers: None,
         incarnation: identity.incarnation,
@@ -223,7 +223,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
 
     let fresh = Arc::new(Memory::new(1));
     let id = ClusterId([0xd5; 16]);
-    let new = NewCluster { id, name: "west".into(), own: seat(3, 1), skip: 1_000_000 };
+    let new = NewCluster { id, name: "west".into(), own: node_config(3, 1), skip: 1_000_000 };
     let (into, bytes) = (Arc::clone(&fresh), backup.clone());
     tokio::task::spawn_blocking(move || restore(&bytes[..], into.as_ref(), &new).unwrap())
         .await

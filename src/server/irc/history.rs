@@ -5,7 +5,7 @@ use crate::chat::ids::{ConversationId, MessageId, UserId};
 use crate::chat::message::Run;
 use crate::chat::note::Note;
 use crate::chat::state::Listed;
-use crate::irc::query::{Anchor, Answer, Query, Selection};
+use crate::irc::query::{Anchor, Query, QueryResult, Selection};
 use crate::limits;
 use crate::server::history::{History, HistoryError};
 use crate::server::replica::StateReader;
@@ -26,10 +26,12 @@ pub(in crate::server) async fn answer(
     state: &StateReader,
     user: UserId,
     query: Query,
-) -> Result<Answer, StoreError> {
+) -> Result<QueryResult, StoreError> {
     match read(history, state, user, query).await {
         Ok(answer) => Ok(answer),
-        Err(HistoryError::NoHolder) => Ok(Answer { is_unavailable: true, ..Answer::default() }),
+        Err(HistoryError::NoHolder) => {
+            Ok(QueryResult { is_unavailable: true, ..QueryResult::default() })
+        }
         Err(HistoryError::Store(error)) => Err(error),
     }
 }
@@ -39,7 +41,7 @@ async fn read(
     state: &StateReader,
     user: UserId,
     query: Query,
-) -> Result<Answer, HistoryError> {
+) -> Result<QueryResult, HistoryError> {
     let readable = |id| {
         let (first, last) = state.read(|r| match readable_from(&r.state, user, id) {
             Ok(first) => {
@@ -49,7 +51,7 @@ async fn read(
         });
         Readable { history, id, first, last }
     };
-    let mut answer = Answer::default();
+    let mut answer = QueryResult::default();
     match query {
         Query::SeqsAt(position) => {
             for (id, joined) in conversations(state, user) {

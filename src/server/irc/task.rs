@@ -2,7 +2,7 @@
 
 use super::bridge::Bridge;
 use super::{IrcGateway, history, socket};
-use crate::irc::query::Answer;
+use crate::irc::query::QueryResult;
 use crate::irc::{Action, Translator};
 use crate::server::context::{ServerContext, cluster_state};
 use crate::server::login_limits::Eviction;
@@ -31,7 +31,7 @@ struct IrcTask {
     reader: ReadHalf,
     writer: WriteHalf,
     /// The translator's query.
-    reading: Option<BoxFuture<'static, Result<Answer, StoreError>>>,
+    reading: Option<BoxFuture<'static, Result<QueryResult, StoreError>>>,
     /// TLS may hold bytes that it has taken.
     unflushed: bool,
     /// When the client last took bytes, and when it last had all.
@@ -153,7 +153,7 @@ impl IrcTask {
         self.taken = Instant::now();
     }
 
-    fn on_answer(&mut self, answer: Result<Answer, StoreError>) {
+    fn on_answer(&mut self, answer: Result<QueryResult, StoreError>) {
         self.reading = None;
         match answer {
             Ok(answer) => self.bridge.translator.on_answer(answer),

@@ -1,7 +1,7 @@
 //! Edits, deletions, reactions and answers. An edit has a place of its own in the conversation, but
 //! is shown with the message that it changes.
 
-use super::lines::Line;
+use super::lines::MarkedLine;
 use super::model::{Chat, Content, Message};
 use super::timeline::Frame;
 use crate::chat::ids::{MessageId, UserId};
@@ -153,8 +153,8 @@ impl Frame<'_> {
         chat: &Chat,
         about: Option<MessageId>,
         width: usize,
-    ) -> Option<Line> {
+    ) -> Option<MarkedLine> {
         let quoted = chat.quoted((self.me, self.name), about?);
-        Some(Line::quote(&format!("> {quoted}"), width))
+        Some(MarkedLine::quote(&format!("> {quoted}"), width))
     }
 }

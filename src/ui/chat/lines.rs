@@ -37,9 +37,9 @@ impl Default for Reading {
 
 /// One line: printable parts with their marks. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Line(Arc<[(String, Mark)]>);
+pub(crate) struct MarkedLine(Arc<[(String, Mark)]>);
 
-impl Line {
+impl MarkedLine {
     /// A line that quotes something, clipped to `width` cells.
     #[must_use]
     pub(super) fn quote(text: &str, width: usize) -> Self {
@@ -77,7 +77,7 @@ pub(super) fn folded(text: &str, lines: usize) -> usize {
 struct Kept {
     /// The width and the way of reading.
     by: Option<(usize, Reading)>,
-    lines: BTreeMap<Box<str>, Arc<[Line]>>,
+    lines: BTreeMap<Box<str>, Arc<[MarkedLine]>>,
     /// Bytes of the texts.
     bytes: usize,
 }
@@ -89,7 +89,7 @@ pub(crate) struct LineCache(RefCell<Kept>);
 impl LineCache {
     /// The lines of a text, with at most `width` cells each.
     #[must_use]
-    pub(super) fn lines(&self, text: &str, width: usize, reading: Reading) -> Arc<[Line]> {
+    pub(super) fn lines(&self, text: &str, width: usize, reading: Reading) -> Arc<[MarkedLine]> {
         let mut kept = self.0.borrow_mut();
         let by = Some((width, reading));
         if kept.by != by || kept.bytes + text.len() > BYTES {
@@ -98,21 +98,21 @@ impl LineCache {
         if let Some(lines) = kept.lines.get(text) {
             return Arc::clone(lines);
         }
-        let lines: Arc<[Line]> = lay_out(text, width, reading).into();
+        let lines: Arc<[MarkedLine]> = lay_out(text, width, reading).into();
         kept.bytes += text.len();
         kept.lines.insert(text.into(), Arc::clone(&lines));
         lines
     }
 }
 
-fn lay_out(text: &str, width: usize, reading: Reading) -> Vec<Line> {
+fn lay_out(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
     let text = if reading.emoji_names { emoji::spelled(text) } else { Cow::Borrowed(text) };
     let lines = if reading.markdown { markdown::parse(&text) } else { markdown::plain(&text) };
     lines.iter().flat_map(|parts| wrap(parts, width.max(1))).collect()
 }
 
 /// Breaks a line as [`cells::wrap`] does.
-fn wrap(parts: &[Part<'_>], width: usize) -> Vec<Line> {
+fn wrap(parts: &[Part<'_>], width: usize) -> Vec<MarkedLine> {
     let mut line = String::new();
     // Where each part ends in the printable line.
     let mut ends = Vec::with_capacity(parts.len());
@@ -123,9 +123,9 @@ fn wrap(parts: &[Part<'_>], width: usize) -> Vec<Line> {
     cells::rows(&line, width).into_iter().map(|row| row_of(&line, &ends, row, width)).collect()
 }
 
-fn row_of(line: &str, ends: &[(usize, Mark)], row: Range<usize>, width: usize) -> Line {
+fn row_of(line: &str, ends: &[(usize, Mark)], row: Range<usize>, width: usize) -> MarkedLine {
     let whole = &line[row.clone()];
-    let plain = |text: &str| Line([(text.to_owned(), Mark::default())].into());
+    let plain = |text: &str| MarkedLine([(text.to_owned(), Mark::default())].into());
     let fitting = cells::fit(whole, width);
     if fitting != whole {
         return plain(fitting);
@@ -141,7 +141,7 @@ fn row_of(line: &str, ends: &[(usize, Mark)], row: Range<usize>, width: usize) -
         parts.push((line[start..end].to_owned(), *mark));
         start = end;
     }
-    let marked = Line(parts.into());
+    let marked = MarkedLine(parts.into());
     // Characters that would join are wider in separate parts.
     if marked.width() > width { plain(whole) } else { marked }
 }
@@ -154,7 +154,7 @@ mod tests {
 
     const PLAIN: Reading = Reading { markdown: false, folds: false, emoji_names: false };
 
-    fn text(lines: &[Line]) -> Vec<String> {
+    fn text(lines: &[MarkedLine]) -> Vec<String> {
         lines.iter().map(|line| line.parts().map(|(text, _)| text).collect()).collect()
     }
 
@@ -165,7 +165,7 @@ mod tests {
         assert_eq!(text(&lines), ["see **big", "news** at", "https://exam", "ple.org/news"]);
         let lines = cache.lines("see **big news** today", 12, Reading::default());
         assert_eq!(text(&lines), ["see big news", "today"]);
-        let bold = |line: &Line| {
+        let bold = |line: &MarkedLine| {
             let bold = line.parts().filter(|(_, mark)| mark.has(Mark::BOLD));
             bold.map(|(text, _)| text.to_owned()).collect::<Vec<_>>()
         };

@@ -2,7 +2,7 @@
 //! with the rows before it (a gap, the date, the unread line) and the notices after it. Notes that
 //! follow each other are one block. The tail is the block after the last message.
 
-use super::lines::{self, Line, LineCache, Reading};
+use super::lines::{self, LineCache, MarkedLine, Reading};
 use super::model::{Chat, Content, Message, MessageState, Notice, Reach, Scroll};
 use super::notes;
 use super::selection::At;
@@ -47,7 +47,7 @@ pub(crate) enum Row {
     Text {
         /// Only on the first line of the message.
         head: Option<Head>,
-        text: Line,
+        text: MarkedLine,
         /// The message mentions the user.
         mention: bool,
         selected: bool,
@@ -397,11 +397,11 @@ impl<'a> Frame<'a> {
         let selected = chat.selected().is_some_and(|selection| selection.at == *at);
         let mention = head.mention;
         let mut head = Some(head);
-        let mut push = |text: Line, trail: Trail| {
+        let mut push = |text: MarkedLine, trail: Trail| {
             rows.push(Row::Text { head: head.take(), text, mention, selected, trail });
         };
         if self.bare {
-            push(Line::default(), Trail::Nothing);
+            push(MarkedLine::default(), Trail::Nothing);
         }
         if let Some(quote) = self.quote(chat, *about, room) {
             push(quote, Trail::Nothing);
@@ -413,7 +413,10 @@ impl<'a> Frame<'a> {
             push(line.clone(), Trail::Nothing);
         }
         if shown < lines.len() {
-            push(Line::default(), Trail::Folded(format!("▸ {} more lines", lines.len() - shown)));
+            push(
+                MarkedLine::default(),
+                Trail::Folded(format!("▸ {} more lines", lines.len() - shown)),
+            );
         }
         if *trail == Trail::Nothing {
             return;
@@ -426,7 +429,7 @@ impl<'a> Frame<'a> {
             return;
         }
         for part in cells::wrap(trail.text(), room) {
-            let (text, trail) = (Line::default(), trail.with(part));
+            let (text, trail) = (MarkedLine::default(), trail.with(part));
             rows.push(Row::Text { head: None, text, mention, selected, trail });
         }
     }

@@ -5,7 +5,7 @@ use crate::ui::cells;
 use crate::ui::theme::Role;
 
 /// A line of the screen: texts, each with its role.
-pub(super) type Line = Vec<(String, Role)>;
+pub(super) type StyledLine = Vec<(String, Role)>;
 
 /// Shown for an unknown value.
 pub(super) const UNKNOWN: &str = "-";
@@ -95,7 +95,7 @@ pub(super) fn pad(text: &str, width: usize) -> String {
 }
 
 #[must_use]
-pub(super) fn one(text: impl Into<String>, role: Role) -> Line {
+pub(super) fn one(text: impl Into<String>, role: Role) -> StyledLine {
     vec![(text.into(), role)]
 }
 

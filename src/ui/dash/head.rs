@@ -1,7 +1,7 @@
 //! The top of the dashboard: the cluster, its health, the current or last leader, and what is
 //! wrong.
 
-use super::figures::{Line, age, one};
+use super::figures::{StyledLine, age, one};
 use super::model::ClusterView;
 use super::update::Model;
 use crate::report::NodeReport;
@@ -17,7 +17,7 @@ use crate::wire::code::{self, EventKind};
 const PROBLEM: usize = 3;
 
 #[must_use]
-pub(super) fn lines(model: &Model, width: usize) -> Vec<Line> {
+pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = vec![title(model, width), verdict(state)];
     lines.extend(Some(leader(state)).filter(|line| !line.is_empty()));
@@ -45,7 +45,7 @@ const fn role(verdict: Verdict) -> Role {
     }
 }
 
-fn title(model: &Model, width: usize) -> Line {
+fn title(model: &Model, width: usize) -> StyledLine {
     let state = model.shown();
     let known = state.any().or_else(|| state.rows.iter().find_map(|r| r.status.as_deref()));
     let cluster = known.map_or_else(String::new, |s| {
@@ -80,7 +80,7 @@ fn flags(model: &Model) -> String {
     format!("{flags} {} UTC", clock.get(..8).unwrap_or_default())
 }
 
-fn verdict(state: &ClusterView) -> Line {
+fn verdict(state: &ClusterView) -> StyledLine {
     if state.is_early() {
         return one(" ASKING", Role::Dim);
     }
@@ -100,8 +100,8 @@ fn verdict(state: &ClusterView) -> Line {
 }
 
 /// The current or last leader, and how often it changed.
-fn leader(state: &ClusterView) -> Line {
-    let mut line = Line::new();
+fn leader(state: &ClusterView) -> StyledLine {
+    let mut line = StyledLine::new();
     if let Some(leader) = state.leader() {
         let since = since(state, leader.seat, leader.term);
         let led = since.map_or_else(String::new, |at| {

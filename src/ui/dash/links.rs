@@ -1,6 +1,6 @@
 //! Links to other clusters: a short panel below the nodes, and a view of all clusters discovered.
 
-use super::figures::{Line, UNKNOWN, age, count, micros, one, pad};
+use super::figures::{StyledLine, UNKNOWN, age, count, micros, one, pad};
 use super::model::ClusterView;
 use crate::report::links::{LinkCondition, LinkState, links};
 use crate::ui::cells;
@@ -13,7 +13,7 @@ const NAME: usize = 14;
 
 /// The trusted links, including stopped ones. Empty if there are none.
 #[must_use]
-pub(super) fn panel(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn panel(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let mut all: Vec<_> = links(&state.rows).into_iter().filter(LinkState::is_open).collect();
     if all.is_empty() {
         return Vec::new();
@@ -30,7 +30,7 @@ pub(super) fn panel(state: &ClusterView, width: usize) -> Vec<Line> {
 
 /// All clusters discovered, with what is known of each.
 #[must_use]
-pub(super) fn all(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn all(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let all = links(&state.rows);
     if all.is_empty() {
         let text = " No other cluster found. To link one: rustchat link trust HOST:PORT";
@@ -60,13 +60,13 @@ pub(super) fn all(state: &ClusterView, width: usize) -> Vec<Line> {
     lines
 }
 
-fn heading() -> Line {
+fn heading() -> StyledLine {
     let right = |text: &str, width| cells::right(text, width);
     let columns = format!("{}{}{}  WHY", right("RTT", 8), right("QUEUE", 9), right("OLDEST", 9));
     one(format!(" {}{}{columns}", pad("LINK", NAME), pad("STATE", 11)), Role::Dim)
 }
 
-fn line(link: &LinkState, width: usize) -> Line {
+fn line(link: &LinkState, width: usize) -> StyledLine {
     let or = |text: Option<String>| text.unwrap_or_else(|| UNKNOWN.to_owned());
     let oldest = link.oldest.map(|age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
     let figures = format!(

@@ -1,7 +1,7 @@
 //! What is below the nodes: curves, the leader strip and the timeline.
 
 use super::choice::ZOOM;
-use super::figures::{Line, curve, micros, one, short};
+use super::figures::{StyledLine, curve, micros, one, short};
 use super::history::{HistorySecond, LeaderSpan};
 use super::model::ClusterView;
 use super::update::Model;
@@ -18,7 +18,7 @@ type Figure = (String, Box<dyn Fn(&HistorySecond) -> Option<u64>>, fn(u64) -> St
 
 /// Two lines of curves.
 #[must_use]
-pub(super) fn curves(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn curves(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let figure = |label: &str,
                   of: fn(&HistorySecond) -> Option<u64>,
                   words: fn(u64) -> String|
@@ -50,7 +50,7 @@ pub(super) fn curves(state: &ClusterView, width: usize) -> Vec<Line> {
 }
 
 /// Puts figures next to each other, as many as fit into `width`.
-fn spread(state: &ClusterView, figures: Vec<Figure>, width: usize) -> Line {
+fn spread(state: &ClusterView, figures: Vec<Figure>, width: usize) -> StyledLine {
     /// Minimum width of a figure.
     const LEAST: usize = 12;
     let count = figures.len().min(width / LEAST).max(1);
@@ -67,7 +67,7 @@ fn figure(
     width: usize,
     of: impl Fn(&HistorySecond) -> Option<u64>,
     words: fn(u64) -> String,
-) -> Line {
+) -> StyledLine {
     /// Cells of the newest value.
     const VALUE: usize = 7;
     let room = width.saturating_sub(cells::width(label) + VALUE + 2);
@@ -82,7 +82,7 @@ fn figure(
 
 /// The leader strip, with the terms below it.
 #[must_use]
-pub(super) fn strip(model: &Model, width: usize) -> Vec<Line> {
+pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let step = ZOOM.get(model.choice.zoom).copied().unwrap_or(2);
     let note = format!(" {}/column", event_text::time(step * 1000).replace(".0s", "s"));
@@ -146,7 +146,7 @@ pub(super) fn count(model: &Model) -> usize {
 
 /// The timeline in `height` lines, including its heading.
 #[must_use]
-pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<Line> {
+pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
     let lines = visible_events(model);
     let first = model.choice.scrolled.min(lines.len().saturating_sub(1));
     let active = model.choice.in_timeline || model.choice.view == super::choice::View::Timeline;
@@ -170,7 +170,7 @@ pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<Line> 
 }
 
 /// One line of the timeline.
-fn event(line: &event_text::EventLine, width: usize) -> Line {
+fn event(line: &event_text::EventLine, width: usize) -> StyledLine {
     let term = if line.term > 0 { format!("t{}", line.term) } else { "-".to_owned() };
     let start = format!(" {} {} ", event_text::clock(line.at_ms), super::figures::pad(&term, 4));
     let role = match line.tone {

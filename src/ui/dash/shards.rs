@@ -1,6 +1,6 @@
 //! The placement of the history: a summary below the nodes, and a view with each server's part.
 
-use super::figures::{Line, one};
+use super::figures::{StyledLine, one};
 use super::model::ClusterView;
 use crate::report::shards::{by_node_id, headline, notes, sharded, table};
 use crate::ui::cells;
@@ -8,7 +8,7 @@ use crate::ui::theme::Role;
 
 /// Empty if every server has the whole history and nothing needs attention.
 #[must_use]
-pub(super) fn summary(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn summary(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let head = sharded(&state.rows).map(|shards| {
         (headline(shards), if shards.missing_copies() > 0 { Role::Warning } else { Role::Text })
     });
@@ -22,7 +22,7 @@ pub(super) fn summary(state: &ClusterView, width: usize) -> Vec<Line> {
 
 /// Each server's part; empty unless the history is sharded.
 #[must_use]
-pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let Some(shards) = sharded(&state.rows) else { return Vec::new() };
     let roles =
         by_node_id(shards).map(|server| if server.is_up { Role::Text } else { Role::Stale });
@@ -31,11 +31,11 @@ pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<Line> {
 }
 
 #[must_use]
-pub(super) fn all(state: &ClusterView, width: usize) -> Vec<Line> {
+pub(super) fn all(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let hint = match sharded(&state.rows) {
         Some(_) => " SLOTS: held/wanted. COPIED: from other servers, since its start.",
         None => " No server reports a sharded history: each holds all of it.",
     };
-    let hint = vec![Line::new(), one(cells::clip(hint, width), Role::Dim)];
+    let hint = vec![StyledLine::new(), one(cells::clip(hint, width), Role::Dim)];
     [summary(state, width), servers(state, width), hint].concat()
 }

@@ -1,7 +1,7 @@
 //! The table of nodes. A value from an old answer begins with `~`, and an unknown one is `-`, never
 //! 0. A narrow screen drops the least useful columns first.
 
-use super::figures::{Line, UNKNOWN, age, bytes, count, micros, pad, short, signed};
+use super::figures::{StyledLine, UNKNOWN, age, bytes, count, micros, pad, short, signed};
 use super::model::{ClusterView, Node};
 use super::update::Model;
 use crate::report::reason::Reason;
@@ -109,7 +109,7 @@ const fn least(width: usize) -> usize {
 }
 
 /// The columns that fit, each with its width.
-fn columns(width: usize, wide: bool, cells: &[Line]) -> Vec<(usize, usize)> {
+fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)> {
     let widest = |at: usize| {
         let longest =
             cells.iter().filter_map(|row| row.get(at)).map(|(text, _)| cells::width(text));
@@ -132,11 +132,11 @@ fn columns(width: usize, wide: bool, cells: &[Line]) -> Vec<(usize, usize)> {
 
 /// The heading, and a line for each visible node.
 #[must_use]
-pub(super) fn lines(model: &Model, width: usize) -> Vec<Line> {
+pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let choice = &model.choice;
     let places = choice.visible_nodes(state);
-    let shown: Vec<Line> = places.iter().map(|place| cells_of(state, *place)).collect();
+    let shown: Vec<StyledLine> = places.iter().map(|place| cells_of(state, *place)).collect();
     let columns = columns(width, choice.wide, &shown);
     let mut head = format!(" {}{}", pad("NODE", NODE - 1), pad("ROLE", ROLE - 1));
     for (at, width) in &columns {
@@ -157,9 +157,9 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<Line> {
 }
 
 /// The cells of a node. The last one is the age of its answer.
-fn cells_of(state: &ClusterView, place: usize) -> Line {
+fn cells_of(state: &ClusterView, place: usize) -> StyledLine {
     let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
-        return Line::new();
+        return StyledLine::new();
     };
     let stale = row.fresh().is_none();
     let role = if stale { Role::Stale } else { Role::Text };
@@ -189,9 +189,9 @@ fn line(
     columns: &[(usize, usize)],
     room: usize,
     marked: bool,
-) -> Line {
+) -> StyledLine {
     let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
-        return Line::new();
+        return StyledLine::new();
     };
     let name = row.seat.map_or_else(|| "?".to_owned(), |node_id| format!("n{node_id}"));
     let mark = if marked { ">" } else { " " };
@@ -287,10 +287,10 @@ fn why(state: &ClusterView, row: &NodeReport, place: usize) -> (Vec<String>, Rol
 }
 
 /// Scrolls a line sideways. The node's name stays.
-fn shift(line: Line, by: usize) -> Line {
+fn shift(line: StyledLine, by: usize) -> StyledLine {
     let mut left = by;
     let mut at = 0;
-    let mut out = Line::new();
+    let mut out = StyledLine::new();
     for (text, role) in line {
         let keep = NODE.saturating_sub(at).min(text.chars().count());
         let rest = text.chars().count() - keep;

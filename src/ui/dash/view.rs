@@ -1,7 +1,7 @@
 //! Puts the dashboard together. The same lines are drawn on the terminal or written as plain text.
 
 use super::choice::View;
-use super::figures::{Line, one};
+use super::figures::{StyledLine, one};
 use super::keys::{KEYS, When, is_useful};
 use super::update::Model;
 use super::{admin, head, links, panes, shards, table, views};
@@ -37,19 +37,19 @@ pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
 #[must_use]
 pub(crate) fn plain(model: &Model, width: usize) -> String {
     let mut lines = head::lines(model, width);
-    lines.push(Line::new());
+    lines.push(StyledLine::new());
     lines.extend(table::lines(model, width));
     lines.extend(shards::summary(model.shown(), width));
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
-    lines.push(Line::new());
+    lines.push(StyledLine::new());
     // A single observation has no curves.
     if model.shown().history.seconds.len() > 1 {
         lines.extend(panes::curves(model.shown(), width));
     }
     lines.extend(panes::strip(model, width));
     lines.extend(panes::timeline(model, width, PLAIN_EVENTS));
-    let line = |line: Line| {
+    let line = |line: StyledLine| {
         let text: String = line.into_iter().map(|(text, _)| text).collect();
         format!("{}\n", crate::chat::text::printable(text.trim_end()))
     };
@@ -58,7 +58,7 @@ pub(crate) fn plain(model: &Model, width: usize) -> String {
 
 /// The lines of a screen of this size.
 #[must_use]
-pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<Line> {
+pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
     if width < SMALLEST.0 || height < SMALLEST.1 {
         let text = format!("Terminal too small: needs {}×{}", SMALLEST.0, SMALLEST.1);
         return vec![one(cells::clip(&text, width), Role::Warning)];
@@ -66,12 +66,12 @@ pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<Line> {
     let mut lines = head::lines(model, width);
     let room = height.saturating_sub(lines.len() + 1);
     lines.extend(body(model, width, room));
-    lines.resize(height - 1, Line::new());
+    lines.resize(height - 1, StyledLine::new());
     lines.push(foot(model, width));
     lines
 }
 
-fn body(model: &Model, width: usize, room: usize) -> Vec<Line> {
+fn body(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let choice = &model.choice;
     if choice.help {
@@ -93,7 +93,7 @@ fn body(model: &Model, width: usize, room: usize) -> Vec<Line> {
 }
 
 /// The nodes, and below them whatever fits.
-fn nodes(model: &Model, width: usize, room: usize) -> Vec<Line> {
+fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = table::lines(model, width);
     if lines.len() > room {
@@ -101,7 +101,7 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<Line> {
     }
     if model.choice.detail {
         let place = model.choice.marked(state);
-        lines.push(Line::new());
+        lines.push(StyledLine::new());
         lines.extend(place.map_or_else(Vec::new, |place| views::detail(state, place)));
         return lines;
     }
@@ -117,16 +117,16 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<Line> {
     }
     let mut rest = room - lines.len();
     let mut below = Vec::new();
-    let mut take = |more: Vec<Line>| {
+    let mut take = |more: Vec<StyledLine>| {
         if rest >= more.len() + TIMELINE {
             rest -= more.len();
             below.push(more);
         }
     };
-    take(vec![Line::new()]);
+    take(vec![StyledLine::new()]);
     take(panes::strip(model, width));
     take(panes::curves(state, width));
-    take(vec![Line::new()]);
+    take(vec![StyledLine::new()]);
     // The curves go above the strip, and the blank lines around both.
     let order: &[usize] = match below.len() {
         4 => &[0, 2, 1, 3],
@@ -141,7 +141,7 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<Line> {
 }
 
 /// The heading, and the nodes around the marked one.
-fn scrolled(model: &Model, mut lines: Vec<Line>, room: usize) -> Vec<Line> {
+fn scrolled(model: &Model, mut lines: Vec<StyledLine>, room: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let places = model.choice.visible_nodes(state);
     let marked = model.choice.marked(state);
@@ -152,7 +152,7 @@ fn scrolled(model: &Model, mut lines: Vec<Line>, room: usize) -> Vec<Line> {
     lines
 }
 
-fn help(model: &Model) -> Vec<Line> {
+fn help(model: &Model) -> Vec<StyledLine> {
     let mut lines = vec![one(" KEYS  (? or Esc closes)", Role::Title)];
     for (keys, what, when) in KEYS {
         if is_useful(model, when) {
@@ -163,15 +163,16 @@ fn help(model: &Model) -> Vec<Line> {
     lines
 }
 
-fn dialog(model: &Model) -> Vec<Line> {
+fn dialog(model: &Model) -> Vec<StyledLine> {
     let Some(dialog) = &model.choice.dialog else { return Vec::new() };
-    let mut lines = vec![Line::new(), one(format!(" {}", dialog.action.title()), Role::Title)];
+    let mut lines =
+        vec![StyledLine::new(), one(format!(" {}", dialog.action.title()), Role::Title)];
     // A change depends on the current state, even if the screen is frozen.
     for (text, warns) in admin::consequence(&model.state, dialog.action) {
         let role = if warns { Role::Error } else { Role::Text };
         lines.push(one(format!("   {text}"), role));
     }
-    lines.push(Line::new());
+    lines.push(StyledLine::new());
     let name = format!("n{}", dialog.action.node_id());
     lines.push(vec![
         (format!(" Type {name} and press Enter, or Esc to cancel: "), Role::Text),
@@ -181,7 +182,7 @@ fn dialog(model: &Model) -> Vec<Line> {
 }
 
 /// The bottom line: the last result, the active options, or some keys.
-fn foot(model: &Model, width: usize) -> Line {
+fn foot(model: &Model, width: usize) -> StyledLine {
     let choice = &model.choice;
     if let Some((text, good)) = &choice.notice {
         let role = if *good { Role::Good } else { Role::Warning };

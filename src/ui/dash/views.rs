@@ -1,6 +1,6 @@
 //! Who hears whom, the clients of each node, and the details of one node.
 
-use super::figures::{Line, UNKNOWN, age, bytes, count, micros, one, pad, signed};
+use super::figures::{StyledLine, UNKNOWN, age, bytes, count, micros, one, pad, signed};
 use super::model::{ClusterView, Node};
 use super::panes::node_ids;
 use crate::report::event_text;
@@ -17,7 +17,7 @@ const CELL: usize = 9;
 
 /// Who hears whom: each row hears its columns.
 #[must_use]
-pub(super) fn matrix(state: &ClusterView) -> Vec<Line> {
+pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
     let node_ids = node_ids(state);
     let mut head = format!(" {}", pad("hears", 7));
     for node_id in &node_ids {
@@ -47,7 +47,7 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<Line> {
         });
     }
     lines.push(dash);
-    lines.push(Line::new());
+    lines.push(StyledLine::new());
     lines.extend(one_way(state, &node_ids));
     lines
 }
@@ -80,7 +80,7 @@ fn hears(peer: &PeerView) -> bool {
 }
 
 /// Connections that work in one direction only, and refused ones.
-fn one_way(state: &ClusterView, node_ids: &[u32]) -> Vec<Line> {
+fn one_way(state: &ClusterView, node_ids: &[u32]) -> Vec<StyledLine> {
     let peer = |from: u32, to: u32| {
         let row = state.rows.iter().find(|row| row.seat == Some(from))?.fresh()?;
         row.peers.iter().find(|p| p.seat == to)
@@ -108,7 +108,7 @@ fn one_way(state: &ClusterView, node_ids: &[u32]) -> Vec<Line> {
 
 /// Clients and messages of each node, as numbers only.
 #[must_use]
-pub(super) fn sessions(state: &ClusterView) -> Vec<Line> {
+pub(super) fn sessions(state: &ClusterView) -> Vec<StyledLine> {
     /// Cells of the longest bar.
     const BAR: u64 = 30;
     let head = format!(
@@ -139,12 +139,12 @@ pub(super) fn sessions(state: &ClusterView) -> Vec<Line> {
         lines.push(line);
     }
     lines.push(figures(&pad("all", 7), all.0, all.1, all.2));
-    lines.push(Line::new());
+    lines.push(StyledLine::new());
     lines.push(one(" Messages are counted since the start of each server.", Role::Dim));
     lines
 }
 
-fn figures(name: &str, sessions: u64, accepted: u64, delivered: u64) -> Line {
+fn figures(name: &str, sessions: u64, accepted: u64, delivered: u64) -> StyledLine {
     let number = |n, width| cells::right(&count(n), width);
     let numbers =
         format!("{}{}{}", number(sessions, 9), number(accepted, 12), number(delivered, 12));
@@ -153,7 +153,7 @@ fn figures(name: &str, sessions: u64, accepted: u64, delivered: u64) -> Line {
 
 /// Everything that is known of one node.
 #[must_use]
-pub(super) fn detail(state: &ClusterView, place: usize) -> Vec<Line> {
+pub(super) fn detail(state: &ClusterView, place: usize) -> Vec<StyledLine> {
     let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
         return vec![one(" no server is selected", Role::Dim)];
     };
@@ -256,7 +256,7 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
     ]
 }
 
-fn peers(state: &ClusterView, s: &Status) -> Vec<Line> {
+fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {
     let mut lines = Vec::new();
     for peer in &s.peers {
         let matched = peer.matched.map_or_else(String::new, |index| {

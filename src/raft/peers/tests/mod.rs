@@ -178,9 +178,9 @@ async fn until_usable(node: &Mesh, node_id: u32, deadline: Duration) {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_pair_has_one_connection_and_calls_go_both_ways() {
     for n in 2..=5 {
-        let seats = node_configs(n);
+        let configs = node_configs(n);
         let gate = Gate::new(|_| false);
-        let nodes: Vec<_> = (1..=n).map(|node_id| start(node_id, &seats, gate.clone())).collect();
+        let nodes: Vec<_> = (1..=n).map(|node_id| start(node_id, &configs, gate.clone())).collect();
         for node in &nodes {
             until_peers(node, n as usize - 1, DEADLINE).await;
         }

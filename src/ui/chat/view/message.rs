@@ -1,7 +1,7 @@
 //! The rows of messages.
 
 use super::Painter;
-use crate::ui::chat::lines::Line;
+use crate::ui::chat::lines::MarkedLine;
 use crate::ui::chat::markdown::Mark;
 use crate::ui::chat::model::MessageState;
 use crate::ui::chat::timeline::{Head, Row, Trail};
@@ -41,7 +41,7 @@ impl Painter<'_> {
     }
 
     /// Draws a line and returns the column after it.
-    fn line(&self, buf: &mut Buffer, area: Rect, line: &Line, role: Role) -> u16 {
+    fn line(&self, buf: &mut Buffer, area: Rect, line: &MarkedLine, role: Role) -> u16 {
         let mut x = area.x;
         for (text, mark) in line.parts() {
             x = paint::put(buf, area, (x, area.y), text, self.marked(mark, role));
