@@ -100,7 +100,7 @@ fn is_put_out(raw: &mut Raw) {
 
 fn a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again(stores: Stores) {
     let cluster = stores.start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let alice = cluster.person("alice");
     alice.register();
     let other = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
@@ -165,7 +165,7 @@ fn logout_leaves_nothing_behind(stores: Stores) {
 
 fn another_password_logs_the_other_devices_out(stores: Stores) {
     let cluster = stores.start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let alice = cluster.person("alice");
     alice.register();
     let mut laptop = Raw::connect(cluster.address(leader), DeviceId([2; 16]));
@@ -227,7 +227,7 @@ fn accounts_outlive_their_leader(stores: Stores) {
     let mut cluster = stores.start(3);
     let leader = cluster.leader();
     cluster.person("alice").register();
-    cluster.kill(leader.seat);
+    cluster.kill(leader.node_id);
     cluster.leader();
     cluster.person("alice").elsewhere("laptop").known().register();
 }
@@ -258,7 +258,7 @@ fn a_person_is_asked_for_the_password_once() {
 /// An attacker replays everything that a device sent when it logged in.
 fn a_login_that_was_overheard_is_worth_nothing(stores: Stores) {
     let cluster = stores.start(1);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let (key, device) = (DeviceKey::generate().unwrap(), DeviceId([4; 16]));
     let connect = || Raw::connect(cluster.address(leader), device);
     let mut alice = connect();

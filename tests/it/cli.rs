@@ -124,7 +124,7 @@ fn status_says_how_bad_it_is() {
 #[test]
 fn a_server_ends_in_order_on_sigterm() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     cluster.signal(leader, "TERM");
     let status = cluster.node(leader).ended(Duration::from_secs(10));
     assert_eq!(status.code(), Some(0));

@@ -87,7 +87,7 @@ fn a_jump_that_lasts_counts_after_some_seconds() {
 fn a_leader_whose_clock_jumps_keeps_to_the_others_time() {
     let (mut cluster, clock, _dir) = cluster(3);
     cluster.start_all();
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     let alice = cluster.person("alice");
     assert!(ahead(&alice).abs() < 10);
     for jump in [300 * DAY, -200 * DAY] {
@@ -99,6 +99,6 @@ fn a_leader_whose_clock_jumps_keeps_to_the_others_time() {
         });
         assert!(ahead(&alice).abs() < 10, "{jump}");
     }
-    assert_eq!(cluster.leader().seat, leader);
+    assert_eq!(cluster.leader().node_id, leader);
     assert!(!has_reason(&cluster, "log_ahead"));
 }

@@ -32,7 +32,9 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     wait_until(SOON, "a session on each follower and none on the leader", || {
         let all = cluster.status();
         let sessions = |n: &crate::harness::NodeStatus| n.json["sessions"].as_u64();
-        all.iter().all(|n| sessions(n) == Some(u64::from(n.seat != leader.seat))).then_some(())
+        all.iter()
+            .all(|n| sessions(n) == Some(u64::from(n.node_id != leader.node_id)))
+            .then_some(())
     });
     let first = alice.send("bob", &["hello bob", "how are you?"]);
     let heard = hears_b.wait_for(2, SOON);
@@ -67,10 +69,10 @@ fn the_conversation_goes_on_when_the_leader_dies(stores: Stores) {
     let mut sent = alice.send("bob", &["before"]);
     for round in 1..=2 {
         let old = cluster.leader();
-        cluster.kill(old.seat);
+        cluster.kill(old.node_id);
         sent.extend(alice.send("bob", &[&format!("after {round}")]));
         wait_until(LEADER, "another leader", || cluster.agreed().filter(|new| new.term > old.term));
-        cluster.up(old.seat);
+        cluster.up(old.node_id);
         cluster.leader();
     }
     assert_eq!(tail.wait_for(sent.len(), SOON), sent);

@@ -12,7 +12,7 @@ fn serving(cluster: &Cluster) -> u32 {
         let all = cluster.status();
         let busy: Vec<_> = all.iter().filter(|n| n.json["sessions"].as_u64() > Some(0)).collect();
         match busy.as_slice() {
-            [one] => Some(one.seat),
+            [one] => Some(one.node_id),
             _ => None,
         }
     })
@@ -57,7 +57,7 @@ fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
     others.iter().for_each(|other| cluster.kill(*other));
     let sessions = || {
         let all = cluster.status();
-        let own = all.iter().find(|node| node.seat == node_id)?;
+        let own = all.iter().find(|node| node.node_id == node_id)?;
         (own.json["leader"].is_null()).then(|| own.json["sessions"].as_u64()).flatten()
     };
     assert_eq!(wait_until(SOON, "the server has no leader", sessions), 1);

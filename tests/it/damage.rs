@@ -57,7 +57,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
         let lines = ["before"; 40];
         alice.send("bob", &lines);
         sent += lines.len();
-        let leader = cluster.leader().seat;
+        let leader = cluster.leader().node_id;
         let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
         cluster.same_state();
         // The guard is written within 100 ms of the log going quiet; a clean stop waits for it.
@@ -79,7 +79,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
             Duration::from_secs(20),
             &format!("{what}: the server is a voter again"),
             || {
-                let node = cluster.status().into_iter().find(|node| node.seat == victim)?;
+                let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
                 (node.reachable && node.json["voter"] == true).then_some(())
             },
         );
@@ -184,7 +184,7 @@ fn with_any_damage_a_server_has_everything_or_names_the_way_back() {
 fn an_emptied_directory_is_refused_and_rejoins() {
     let mut cluster = Cluster::setup().proxied().start(3);
     let bob = cluster.person("bob");
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     bob.register();
     let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(victim);
@@ -199,7 +199,7 @@ fn an_emptied_directory_is_refused_and_rejoins() {
     assert_eq!(cluster.paths().votes_of(victim), votes);
     cluster.node(victim).start(&["--rejoin"]);
     wait_until(Duration::from_secs(20), "the server is a voter again", || {
-        let node = cluster.status().into_iter().find(|node| node.seat == victim)?;
+        let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
         (node.reachable && node.json["voter"] == true).then_some(())
     });
     assert_eq!(cluster.same_state().len(), 3);
@@ -240,7 +240,7 @@ fn a_foreign_or_locked_directory_is_refused() {
     cluster.kill(1);
     cluster.kill(2);
     let (code, why) = serve("2", &data, &cluster.conf());
-    assert_eq!(code, Some(NOT_OURS), "of another seat: {why}");
+    assert_eq!(code, Some(NOT_OURS), "of another server: {why}");
     let text = std::fs::read_to_string(cluster.conf()).unwrap();
     let other = home.join("other.conf");
     std::fs::write(&other, format!("cluster_id = \"{}\"\n{text}", "ab".repeat(16))).unwrap();
@@ -252,14 +252,15 @@ fn a_foreign_or_locked_directory_is_refused() {
 fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_follower() {
     let cluster = Cluster::setup().proxied().start(3);
     let old = cluster.leader();
-    cluster.paths().part(&[old.seat], 3, Way::Swallow);
+    cluster.paths().part(&[old.node_id], 3, Way::Swallow);
     let new = wait_until(Duration::from_secs(5), "the others elect a leader", || {
         let all = cluster.status();
-        all.into_iter().find(|n| n.role == "leader" && n.seat != old.seat && n.term > old.term)
+        all.into_iter()
+            .find(|n| n.role == "leader" && n.node_id != old.node_id && n.term > old.term)
     });
-    cluster.paths().part(&[old.seat], 3, Way::Open);
+    cluster.paths().part(&[old.node_id], 3, Way::Open);
     wait_until(Duration::from_secs(5), "the old leader follows", || {
         let leader = cluster.agreed()?;
-        (leader.seat == new.seat && leader.term == new.term).then_some(())
+        (leader.node_id == new.node_id && leader.term == new.term).then_some(())
     });
 }

@@ -55,8 +55,8 @@ fn an_election_is_seen_as_it_happens() {
     let old = cluster.leader();
     let mut screen = dash(&cluster, &[]);
     screen.wait_for(SOON, " OK");
-    screen.wait_for(SOON, &format!("leader n{} t{}", old.seat, old.term));
-    cluster.kill(old.seat);
+    screen.wait_for(SOON, &format!("leader n{} t{}", old.node_id, old.term));
+    cluster.kill(old.node_id);
     // Every role that the rows have shown, in order, and whether the cause of the failure was
     // shown.
     let mut said: Vec<(u32, String)> = Vec::new();
@@ -74,33 +74,33 @@ fn an_election_is_seen_as_it_happens() {
         cluster
             .node_ids()
             .iter()
-            .any(|node_id| *node_id != old.seat && leads(*node_id))
+            .any(|node_id| *node_id != old.node_id && leads(*node_id))
             .then_some(())
     });
     let new = cluster.leader();
     let of =
         |node_id| said.iter().filter(move |(of, _)| *of == node_id).map(|(_, role)| role.as_str());
-    assert_eq!(of(old.seat).next_back(), Some("UNREACHABLE"), "{said:?}");
+    assert_eq!(of(old.node_id).next_back(), Some("UNREACHABLE"), "{said:?}");
     assert!(cause, "the cause was told");
-    let winner: Vec<_> = of(new.seat).collect();
+    let winner: Vec<_> = of(new.node_id).collect();
     assert!(winner.contains(&"PRECANDIDATE"), "{said:?}");
     assert!(winner.ends_with(&["CANDIDATE", "LEADER"]), "{said:?}");
     screen.wait_for(SOON, "DEGRADED");
-    screen.wait_for(SOON, &format!("leader n{} t{}", new.seat, new.term));
+    screen.wait_for(SOON, &format!("leader n{} t{}", new.node_id, new.term));
     // After a split vote, the history is longer than its part of the first view.
     screen.keys("2");
     for part in [
-        format!("n{} LEADER, 2 of 3 votes in ", new.seat),
-        format!("n{} CANDIDATE, votes for itself; yes ", new.seat),
-        format!("n{} PRECANDIDATE (", new.seat),
-        format!("lost n{}: ", old.seat),
+        format!("n{} LEADER, 2 of 3 votes in ", new.node_id),
+        format!("n{} CANDIDATE, votes for itself; yes ", new.node_id),
+        format!("n{} PRECANDIDATE (", new.node_id),
+        format!("lost n{}: ", old.node_id),
     ] {
         screen.wait_for(SOON, &part);
     }
     screen.keys("3");
     screen.wait_for(SOON, "CONNECTIONS");
     screen.keys("1");
-    cluster.kill(new.seat);
+    cluster.kill(new.node_id);
     screen.wait_for(SOON, "NO QUORUM");
     screen.wait_for(SOON, "rustchat recover plan");
     cluster.kill_all();
@@ -171,12 +171,12 @@ fn a_recording_shows_it_all_again() {
     let old = cluster.healthy();
     let screen = dash(&cluster, &["--record", "tape.ndjson"]);
     screen.wait_for(SOON, " OK");
-    cluster.kill(old.seat);
+    cluster.kill(old.node_id);
     screen.wait_for(SOON, " CANDIDATE");
     screen.wait_for(SOON, "DEGRADED");
     screen.wait_for(SOON, "LEADER, 2 of 3 votes");
     // The first election may have had two votes, too.
-    screen.wait_for(SOON, &format!(" leader n{} t", cluster.leader().seat));
+    screen.wait_for(SOON, &format!(" leader n{} t", cluster.leader().node_id));
     quit(screen);
     cluster.kill_all();
     let tape: PathBuf = cluster.home().join("tape.ndjson");
@@ -222,7 +222,7 @@ fn a_recording_shows_it_all_again() {
 fn leadership_is_handed_over_from_the_screen_to_whoever_is_named() {
     let cluster = Cluster::start(3);
     let old = cluster.leader();
-    let heir = cluster.node_ids().into_iter().find(|node_id| *node_id != old.seat).unwrap();
+    let heir = cluster.node_ids().into_iter().find(|node_id| *node_id != old.node_id).unwrap();
     let mut screen = dash(&cluster, &["--admin"]);
     screen.wait_for(SOON, " OK");
     screen.keys(&"j".repeat(heir as usize - 1));
@@ -231,7 +231,7 @@ fn leadership_is_handed_over_from_the_screen_to_whoever_is_named() {
     screen.wait_for(SOON, "Quorum then: 2 of 3 needed, 3 live, can lose 1");
     screen.keys(&format!("n{heir}\r"));
     screen.wait_for(SOON, &format!("leader n{heir} t"));
-    assert_eq!(cluster.leader().seat, heir);
+    assert_eq!(cluster.leader().node_id, heir);
     quit(screen);
 
     let mut reader = dash(&cluster, &[]);

@@ -16,7 +16,7 @@ over_every_store! {
 
 /// Two users with raw connections to two servers, alice first.
 fn pair(cluster: &Cluster) -> (Raw, Raw) {
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let mut others = cluster.node_ids().into_iter().filter(|node_id| *node_id != leader);
     let mut person = |name: &str, byte: u8| {
         let node_id = others.next().unwrap();
@@ -78,7 +78,7 @@ fn at_login_the_unread_messages_come_and_not_the_history(stores: Stores) {
     cluster.same_state();
     cluster.kill_all();
     cluster.start_all();
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let mut again = Raw::connect(cluster.address(leader), DeviceId([2; 16]));
     again.token_login("bob", token);
     let (before, _) = again.resume(vec![]);
@@ -174,7 +174,7 @@ fn resident(cluster: &Cluster, node_ids: [u32; 2]) -> [u64; 2] {
     let all = cluster.status();
     let bytes = |node: &NodeStatus| node.json["resident_bytes"].as_u64();
     node_ids.map(|node_id| {
-        all.iter().find(|node| node.seat == node_id).and_then(bytes).expect("a size")
+        all.iter().find(|node| node.node_id == node_id).and_then(bytes).expect("a size")
     })
 }
 
@@ -183,7 +183,7 @@ fn resident(cluster: &Cluster, node_ids: [u32; 2]) -> [u64; 2] {
 #[test]
 fn readers_that_stop_reading_cost_little_memory() {
     let cluster = Cluster::start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     let (with, without) = (others[0], others[1]);

@@ -55,7 +55,7 @@ fn a_deleted_text_is_nowhere_though_servers_die(stores: Stores) {
     let id = said[0].id.as_str();
     change(&alice, "bob", &["--edit", id], &["a better secret"]);
     // One server misses the deletion, and the leader dies while it is on its way.
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let away = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(away);
     std::thread::scope(|scope| {

@@ -17,8 +17,8 @@ const QUIET: Duration = Duration::from_secs(20);
 fn terms(cluster: &Cluster) -> Result<Vec<(u32, u64)>, String> {
     let all = cluster.status();
     match all.iter().find(|node| node.reachable && node.role != "follower") {
-        Some(node) => Err(format!("server {} is a {}", node.seat, node.role)),
-        None => Ok(all.iter().filter(|n| n.reachable).map(|n| (n.seat, n.term)).collect()),
+        Some(node) => Err(format!("server {} is a {}", node.node_id, node.role)),
+        None => Ok(all.iter().filter(|n| n.reachable).map(|n| (n.node_id, n.term)).collect()),
     }
 }
 
@@ -59,7 +59,7 @@ fn stay_quiet(clusters: &mut [(Cluster, u32)]) {
 fn complete(clusters: &mut [(Cluster, u32)]) {
     for (cluster, up) in clusters {
         (*up + 1..=3).for_each(|node_id| cluster.up(node_id));
-        let leader = cluster.leader().seat;
+        let leader = cluster.leader().node_id;
         let others = cluster.node_ids().into_iter().filter(|node_id| *node_id != leader);
         let granted: u64 = others.map(|node_id| cluster.paths().granted_by(node_id)).sum();
         assert!(granted > 0, "votes are seen on the wire");
@@ -86,16 +86,16 @@ fn a_leader_that_dies_or_stops_is_replaced(stores: Stores) {
     let mut old = cluster.leader();
     for round in 0..4 {
         let what = if round % 2 == 0 { "KILL" } else { "STOP" };
-        cluster.signal(old.seat, what);
+        cluster.signal(old.node_id, what);
         let new = wait_until(LEADER, &format!("another leader after SIG{what}"), || {
-            cluster.agreed().filter(|new| new.seat != old.seat && new.term > old.term)
+            cluster.agreed().filter(|new| new.node_id != old.node_id && new.term > old.term)
         });
         match what {
             "KILL" => {
-                cluster.kill(old.seat);
-                cluster.up(old.seat);
+                cluster.kill(old.node_id);
+                cluster.up(old.node_id);
             }
-            _ => cluster.signal(old.seat, "CONT"),
+            _ => cluster.signal(old.node_id, "CONT"),
         }
         let node_ids = cluster.node_ids().len();
         wait_until(LEADER, "the old leader follows again", || {
@@ -111,13 +111,17 @@ fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower(stores: Sto
     let cluster = stores.setup().proxied().start(3);
     for path in [Path::Cut, Path::Swallow] {
         let old = cluster.leader();
-        cluster.paths().part(&[old.seat], 3, path);
-        let others: Vec<_> = cluster.node_ids().into_iter().filter(|s| *s != old.seat).collect();
+        cluster.paths().part(&[old.node_id], 3, path);
+        let others: Vec<_> = cluster.node_ids().into_iter().filter(|s| *s != old.node_id).collect();
         let new = wait_until(LEADER, &format!("another leader ({path:?})"), || {
             cluster.agreed_among(&others).filter(|new| new.term > old.term)
         });
-        cluster.paths().part(&[old.seat], 3, Path::Open);
+        cluster.paths().part(&[old.node_id], 3, Path::Open);
         let now = cluster.leader();
-        assert_eq!((now.seat, now.term), (new.seat, new.term), "the return brings no election");
+        assert_eq!(
+            (now.node_id, now.term),
+            (new.node_id, new.term),
+            "the return brings no election"
+        );
     }
 }

@@ -37,9 +37,9 @@ fn the_survivors_tell_the_whole_election() {
         (code == Some(0)).then_some(all)
     });
     assert!(before.iter().any(|e| e["kind"] == "elected"), "{before:?}");
-    cluster.kill(old.seat);
+    cluster.kill(old.node_id);
     let new = cluster.leader();
-    let (term, node_id) = (new.term, new.seat.to_string());
+    let (term, node_id) = (new.term, new.node_id.to_string());
     let all = wait_until(SOON, "the follower tells of its leader too", || {
         let (code, all) = events(&cluster, &[]);
         assert_eq!(code, Some(1), "one of them cannot be asked");
@@ -54,7 +54,7 @@ fn the_survivors_tell_the_whole_election() {
     assert!(order.is_sorted(), "{kinds:?}");
     let elected = all.iter().filter(of_term).find(|e| e["kind"] == "elected").unwrap();
     assert!(elected["cause"].is_string() && elected["took_seconds"].is_f64(), "{elected}");
-    let dead = old.seat.to_string();
+    let dead = old.node_id.to_string();
     assert!(all.iter().any(|e| e["kind"] == "lost_leader" && e["peer"] == *dead));
     let mut ids: Vec<_> = all.iter().map(|e| (e["node"].clone(), e["id"].clone())).collect();
     let count = ids.len();
@@ -94,7 +94,7 @@ fn events_are_followed_until_a_signal() {
     });
     let mut watches = command(&cluster, &["status", "--watch", "--json"]);
     let watches = watches.stdout(Stdio::piped()).spawn().unwrap();
-    cluster.kill(old.seat);
+    cluster.kill(old.node_id);
     let new = cluster.leader();
     // The command polls twice a second. After a few seconds, it has seen the election.
     wait_until(SOON, "the new leader serves for a moment", || {

@@ -21,7 +21,7 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
     let bob = cluster.person("bob");
     bob.register();
     let tail = bob.tail();
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
 
     let device = DeviceId([7; 16]);
     let mut alice = Raw::connect(cluster.address(leader), device);
@@ -35,7 +35,7 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
     cluster.kill(leader);
     drop(alice);
 
-    let next = cluster.leader().seat;
+    let next = cluster.leader().node_id;
     assert_ne!(next, leader);
     let other = cluster.node_ids().into_iter().find(|s| ![leader, next].contains(s)).unwrap();
     let mut alice = Raw::connect(cluster.address(other), device);
@@ -59,7 +59,7 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
 /// The server never guesses what belongs into a gap: it names the number that it expects.
 fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected(stores: Stores) {
     let cluster = stores.start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let mut alice = Raw::connect(cluster.address(leader), DeviceId([9; 16]));
     alice.register("alice", "a password of alice");
     alice.resume(vec![]);
@@ -91,7 +91,7 @@ fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
             wait_until(Duration::from_secs(30), "messages flow", || {
                 (tail.said().len() >= want).then_some(())
             });
-            let leader = cluster.leader().seat;
+            let leader = cluster.leader().node_id;
             cluster.kill(leader);
             cluster.leader();
             cluster.up(leader);
@@ -139,7 +139,7 @@ fn history(raw: &mut Raw, conversation: rustchat::chat::ids::ConversationId) -> 
 /// sends is not stored. Messages without a known outcome are sent again, and stored once.
 fn the_newer_of_two_connections_speaks_for_the_device_wherever_they_are(stores: Stores) {
     let cluster = stores.start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     let device = DeviceId([3; 16]);

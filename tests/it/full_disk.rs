@@ -75,17 +75,17 @@ fn a_leader_with_a_full_disk_leaves_it_to_one_with_room() {
         mount(&data, 60);
     }
     cluster.start_all();
-    let full = cluster.healthy().seat;
+    let full = cluster.healthy().node_id;
     let ballast = cluster.node(full).data.join("ballast");
     inside::sh(&format!("head -c 50m /dev/zero > {}", ballast.display()));
     let other = wait_until(SOON, "another server leads", || {
-        cluster.agreed().filter(|leader| leader.seat != full)
+        cluster.agreed().filter(|leader| leader.node_id != full)
     });
     let (alice, to) = (cluster.person("alice"), full.to_string());
     alice.send("alice", &["this goes on"]);
     let why = cluster.fails(5, &["leader", "transfer", &to]);
     assert!(why.contains("nearly full"), "{why}");
-    assert_eq!(cluster.leader().seat, other.seat);
+    assert_eq!(cluster.leader().node_id, other.node_id);
     std::fs::remove_file(ballast).unwrap();
     wait_until(SOON, "it may lead again", || {
         cluster.rustchat(&["leader", "transfer", &to]).status.success().then_some(())

@@ -168,7 +168,7 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
     bob.register();
-    let leader = west.leader().seat;
+    let leader = west.leader().node_id;
     let guest = at(&bob, west.address(leader));
     let screen = guest.screen();
     screen.wait_for(SOON, "bob@east via west n");

@@ -29,7 +29,7 @@ pub fn linked(stores: Stores) -> (Cluster, Cluster) {
 
 /// The administrator of `one` trusts the `other` cluster.
 fn trust(one: &Cluster, other: &Cluster) {
-    one.trusts(other.address(other.leader().seat), &other.fingerprint());
+    one.trusts(other.address(other.leader().node_id), &other.fingerprint());
 }
 
 fn texts(said: &[Said], by: &str) -> Vec<String> {
@@ -100,11 +100,11 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
         });
         for cluster in [&mut west, &mut east] {
             let old = cluster.leader();
-            cluster.kill(old.seat);
+            cluster.kill(old.node_id);
             wait_until(LEADER, "another leader", || {
                 cluster.agreed().filter(|new| new.term > old.term)
             });
-            cluster.up(old.seat);
+            cluster.up(old.node_id);
         }
     }
     sends_a.ended(SOON * 6);

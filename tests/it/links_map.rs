@@ -151,7 +151,7 @@ fn shows(cluster: &Cluster, name: &str, address: &str) -> Value {
 #[test]
 fn clusters_of_a_network_hear_each_other_and_know_the_node_that_leads() {
     let (mut west, mut east) = in_one_network(3, |setup| setup);
-    let leader = west.leader().seat;
+    let leader = west.leader().node_id;
     let heard = shows(&east, "west", &west.address(leader).to_string());
     assert_eq!(heard["fingerprint"], west.fingerprint());
     let heard = shows(&west, "east", &east.address(1).to_string());
@@ -162,7 +162,7 @@ fn clusters_of_a_network_hear_each_other_and_know_the_node_that_leads() {
     // The new leader's address replaces the previous one.
     west.kill(leader);
     let others: Vec<_> = west.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
-    let next = west.leader_among(&others).seat;
+    let next = west.leader_among(&others).node_id;
     shows(&east, "west", &west.address(next).to_string());
     let json: Value = serde_json::from_str(&east.done(&["link", "list", "--json"])).unwrap();
     assert_eq!(json["links"].as_array().unwrap().len(), 1, "one node of one cluster: {json}");
@@ -197,7 +197,7 @@ fn a_cluster_that_nobody_trusts_is_never_connected_to() {
 #[test]
 fn a_configured_address_does_without_a_broadcast_and_tells_nothing() {
     let east = Cluster::setup().named("east").start(3);
-    let leader = east.leader().seat;
+    let leader = east.leader().node_id;
     let follower = east.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let nobody = format!("{}:7101", east.elsewhere(1));
     let links = format!("{nobody},{}", east.address(follower));

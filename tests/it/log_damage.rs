@@ -142,7 +142,7 @@ fn fill(cluster: &Cluster, leader: u32, data: &Path) {
 #[test]
 fn every_damage_of_a_log_is_refused_or_harmless() {
     let mut cluster = Cluster::setup().proxied().option("--log-file-bytes", FILE_BYTES).start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let data = cluster.node(victim).data.clone();
     fill(&cluster, leader, &data);
@@ -179,7 +179,7 @@ fn follows_with_everything(
 ) {
     wait_until(FIND_OUT, &format!("{what}: it follows with everything"), || {
         assert!(cluster.node(victim).runs(), "{what}: {}", cluster.node(victim).wrote("log"));
-        let node = cluster.status().into_iter().find(|node| node.seat == victim)?;
+        let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
         (node.reachable && node.json["leader"].is_string() && node.json["hash"] == *hash)
             .then_some(())
     });

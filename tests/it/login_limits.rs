@@ -53,7 +53,7 @@ impl Slow {
 #[test]
 fn slow_or_silent_logins_time_out() {
     let cluster = Cluster::start(1);
-    let address = cluster.address(cluster.leader().seat);
+    let address = cluster.address(cluster.leader().node_id);
     let bare = || Stranger::bare(cluster.elsewhere(0), address).unwrap();
     let open = || Stranger::from(cluster.elsewhere(0), address).unwrap();
     let mut owner = Raw::connect(address, DeviceId([1; 16]));
@@ -115,7 +115,7 @@ fn resident(cluster: &Cluster) -> u64 {
 fn promises_of_large_frames_cost_no_memory() {
     allow_files(PROMISES as u64 + 1_000);
     let cluster = Cluster::start(1);
-    let address = cluster.address(cluster.leader().seat);
+    let address = cluster.address(cluster.leader().node_id);
     let mut alice = Raw::connect(address, DeviceId([200; 16]));
     alice.register("alice", "a long password");
     let member = |n| {
@@ -188,8 +188,9 @@ fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
     allow_files(DRIPS as u64 + 1_000);
     let cluster = Cluster::start(3);
     let before = cluster.leader();
-    let follower = cluster.node_ids().into_iter().find(|node_id| *node_id != before.seat).unwrap();
-    let servers = [before.seat, follower].map(|node_id| cluster.address(node_id));
+    let follower =
+        cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
+    let servers = [before.node_id, follower].map(|node_id| cluster.address(node_id));
     let (enough, made) = (AtomicBool::new(false), AtomicUsize::new(0));
     std::thread::scope(|scope| {
         let _until_the_end = Enough(&enough);
@@ -208,7 +209,7 @@ fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
         });
     });
     let after = cluster.leader();
-    assert_eq!((after.seat, after.term), (before.seat, before.term), "somebody was elected");
+    assert_eq!((after.node_id, after.term), (before.node_id, before.term), "somebody was elected");
 }
 
 /// Clients that guess passwords at the same time, as fast as they get answers.
@@ -253,7 +254,8 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
 fn password_guessing_blocks_no_login_and_causes_no_election() {
     let cluster = Cluster::start(3);
     let before = cluster.leader();
-    let follower = cluster.node_ids().into_iter().find(|node_id| *node_id != before.seat).unwrap();
+    let follower =
+        cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
     let address = cluster.address(follower);
     cluster.person("alice").register();
     let (enough, counts) = (AtomicBool::new(false), Default::default());
@@ -280,7 +282,7 @@ fn password_guessing_blocks_no_login_and_causes_no_election() {
         });
     });
     let after = cluster.leader();
-    assert_eq!((after.seat, after.term), (before.seat, before.term), "somebody was elected");
+    assert_eq!((after.node_id, after.term), (before.node_id, before.term), "somebody was elected");
 }
 
 /// Sets the flag when dropped, so also if the test fails.

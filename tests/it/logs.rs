@@ -38,7 +38,7 @@ fn the_most_verbose_log_has_no_message_no_password_and_no_token() {
     let texts = ["the reactor is at 4711", "nobody else shall read this"];
     alice.send("bob", &texts);
     // Once more with a token, through another server after the leader was killed.
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     cluster.kill(leader);
     let tail = bob.tail();
     tail.wait_for(2, SOON);

@@ -26,10 +26,10 @@ fn every_pair_of_servers_has_exactly_one_connection() {
 fn a_black_holed_path_is_noticed_and_used_again() {
     let cluster = Cluster::setup().proxied().start(3);
     let leader = cluster.leader();
-    let other = cluster.node_ids().into_iter().find(|node_id| *node_id != leader.seat).unwrap();
+    let other = cluster.node_ids().into_iter().find(|node_id| *node_id != leader.node_id).unwrap();
     let hears = |cluster: &Cluster| {
         let all = cluster.status();
-        let node = all.iter().find(|node| node.seat == leader.seat)?;
+        let node = all.iter().find(|node| node.node_id == leader.node_id)?;
         Some(
             node.json["peers"]
                 .as_array()?
@@ -38,11 +38,11 @@ fn a_black_holed_path_is_noticed_and_used_again() {
         )
     };
     wait_until(Duration::from_secs(5), "the link is up", || hears(&cluster).filter(|up| *up));
-    cluster.paths().link(leader.seat, other, Path::Swallow);
+    cluster.paths().link(leader.node_id, other, Path::Swallow);
     wait_until(Duration::from_secs(2), "the silence is noticed", || {
         hears(&cluster).filter(|up| !*up)
     });
-    cluster.paths().link(leader.seat, other, Path::Open);
+    cluster.paths().link(leader.node_id, other, Path::Open);
     wait_until(Duration::from_secs(2), "the link is used again", || {
         hears(&cluster).filter(|up| *up)
     });

@@ -57,14 +57,14 @@ fn snapshots_go_from_each_kind_of_server_to_the_other() {
     let mut sent = Vec::new();
 
     cluster.kill(MONGO);
-    let from = cluster.leader().seat;
+    let from = cluster.leader().node_id;
     assert!(FILES.contains(&from));
     catch_up(&mut cluster, from, MONGO, &alice, &mut sent);
 
     // Now server 1 leads, and server 3 misses what follows.
     make_lead(&mut cluster, MONGO, &alice, &mut sent);
     cluster.kill(FILES[1]);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     assert_eq!(leader, MONGO, "the loss of a follower changes no leader");
     catch_up(&mut cluster, MONGO, FILES[1], &alice, &mut sent);
 
@@ -83,7 +83,7 @@ fn with(cluster: &Cluster, count: usize) -> u32 {
         let up = cluster.status().iter().filter(|node| node.reachable).count();
         cluster.agreed().filter(|_| up == count)
     });
-    leader.seat
+    leader.node_id
 }
 
 fn with_all(cluster: &Cluster) -> u32 {

@@ -21,7 +21,7 @@ fn names(dir: &Path) -> Vec<String> {
 }
 
 fn node(cluster: &Cluster, node_id: u32) -> NodeStatus {
-    let found = cluster.status().into_iter().find(|node| node.seat == node_id && node.reachable);
+    let found = cluster.status().into_iter().find(|node| node.node_id == node_id && node.reachable);
     found.unwrap_or_else(|| panic!("server {node_id} does not answer"))
 }
 
@@ -150,7 +150,7 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
 #[track_caller]
 fn voter(cluster: &Cluster, what: &str) {
     wait_until(SOON, &format!("{what}: the server is a voter again"), || {
-        let node = cluster.status().into_iter().find(|node| node.seat == 1)?;
+        let node = cluster.status().into_iter().find(|node| node.node_id == 1)?;
         (node.reachable && node.json["voter"] == true).then_some(())
     });
 }

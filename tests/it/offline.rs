@@ -135,7 +135,7 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();
     bob.register();
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     run(async {

@@ -13,7 +13,8 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     // Without TLS, so that an evicted client can be told why.
     let cluster = Cluster::setup().plain().start(3);
     let before = cluster.leader();
-    let follower = cluster.node_ids().into_iter().find(|node_id| *node_id != before.seat).unwrap();
+    let follower =
+        cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
     let address = cluster.address(follower);
     let mut alice = Raw::connect(address, DeviceId([1; 16]));
     alice.register("alice", "a password of alice");
@@ -34,7 +35,7 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     let told = strangers.remove(0).try_receive();
     assert!(matches!(told, Ok(ServerMsg::Busy { retry_after_ms: 1.. })), "{told:?}");
     let after = cluster.leader();
-    assert_eq!((after.seat, after.term), (before.seat, before.term));
+    assert_eq!((after.node_id, after.term), (before.node_id, before.term));
 }
 
 /// An address has a limited number of slots. Beyond this, its connections evict each other, and
@@ -42,7 +43,7 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
 #[test]
 fn an_address_that_has_its_share_displaces_itself_alone() {
     let cluster = Cluster::setup().plain().start(1);
-    let address = cluster.address(cluster.leader().seat);
+    let address = cluster.address(cluster.leader().node_id);
     let (greedy, modest) = (cluster.elsewhere(0), cluster.elsewhere(1));
     let device = DeviceId([2; 16]);
     let mut other = Raw::open_from(modest, address, device);

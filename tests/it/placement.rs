@@ -22,7 +22,7 @@ fn a_hundred_clients_are_spread_evenly() {
     cluster.kill(gone);
     wait_until(Duration::from_secs(5), "the loss is noticed", || {
         let all = cluster.status();
-        let node = all.iter().find(|node| node.seat == leader)?;
+        let node = all.iter().find(|node| node.node_id == leader)?;
         (node.json["peers"].as_array()?.len() == 3).then_some(())
     });
     let spread = place(&cluster, leader, 99);
@@ -78,7 +78,7 @@ fn the_sessions_of_a_hundred_clients_are_even() {
     let gone = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(gone);
     assert_eq!(all_take_part(&cluster, 3), leader);
-    for person in people.iter_mut().filter(|person| person.seat == gone) {
+    for person in people.iter_mut().filter(|person| person.node_id == gone) {
         person.come_back(&cluster, leader);
     }
     even_sessions(&cluster, leader, 3, 100);
@@ -104,7 +104,7 @@ struct Member {
     name: String,
     device: u8,
     token: Bytes,
-    seat: u32,
+    node_id: u32,
     raw: Option<Raw>,
 }
 
@@ -115,12 +115,12 @@ impl Member {
         let mut raw = Raw::connect(cluster.address(node_id), DeviceId([device; 16]));
         raw.register(&name, "a password");
         raw.resume(vec![]);
-        Self { name, device, token: raw.token.clone(), seat: node_id, raw: Some(raw) }
+        Self { name, device, token: raw.token.clone(), node_id, raw: Some(raw) }
     }
 
     fn come_back(&mut self, cluster: &Cluster, leader: u32) {
-        self.seat = placed(cluster, leader, self.device);
-        let mut raw = Raw::connect(cluster.address(self.seat), DeviceId([self.device; 16]));
+        self.node_id = placed(cluster, leader, self.device);
+        let mut raw = Raw::connect(cluster.address(self.node_id), DeviceId([self.device; 16]));
         raw.token_login(&self.name, self.token.clone());
         raw.resume(vec![]);
         self.raw = Some(raw);
@@ -142,7 +142,7 @@ impl Member {
 fn sessions(cluster: &Cluster) -> BTreeMap<u32, u64> {
     let all = cluster.status();
     let running = all.iter().filter(|node| node.reachable);
-    running.map(|node| (node.seat, node.json["sessions"].as_u64().unwrap())).collect()
+    running.map(|node| (node.node_id, node.json["sessions"].as_u64().unwrap())).collect()
 }
 
 /// Waits until all `clients` are counted, and then checks how they are spread over the `count`
@@ -161,7 +161,7 @@ fn even_sessions(cluster: &Cluster, leader: u32, count: usize, clients: u64) {
 /// may still change while the servers start.
 fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
     wait_until(Duration::from_secs(5), "the leader uses every follower", || {
-        let leader = cluster.agreed()?.seat;
+        let leader = cluster.agreed()?.node_id;
         let named: BTreeSet<u32> = (0..5).map(|n| placed(cluster, leader, n)).collect();
         (named.len() == count).then_some(leader)
     })

@@ -84,7 +84,7 @@ fn an_acknowledged_message_lies_on_the_disks_of_a_majority(stores: Stores) {
 /// The server has missed more than the log keeps.
 fn a_server_whose_log_is_gone_catches_up_by_snapshot(stores: Stores) {
     let mut cluster = stores.setup().option("--snapshot-log-bytes", "65536").start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let away = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(away);
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -101,7 +101,7 @@ fn a_server_whose_log_is_gone_catches_up_by_snapshot(stores: Stores) {
     });
     cluster.up(away);
     wait_until(Duration::from_secs(20), "the one that was away has caught up", || {
-        let node = cluster.status().into_iter().find(|node| node.seat == away)?;
+        let node = cluster.status().into_iter().find(|node| node.node_id == away)?;
         (node.applied >= taken).then_some(())
     });
     assert_eq!(cluster.same_state().len(), 3);

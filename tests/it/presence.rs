@@ -117,7 +117,7 @@ fn sees_writing(
 #[test]
 fn people_on_three_servers_see_who_comes_and_goes_and_writes() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let [here, there] = [leader % 3 + 1, (leader + 1) % 3 + 1];
     let mut alice = Watcher::register(&cluster, here, "alice");
     let mut bob = Watcher::register(&cluster, there, "bob");

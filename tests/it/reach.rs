@@ -66,7 +66,7 @@ fn a_listener_behind_forwarded_ports_has_another_server_at_once() {
     tail.wait_for(1, SOON);
     let serving = |cluster: &Cluster| {
         let all = cluster.status();
-        all.iter().find(|node| node.json["sessions"].as_u64() > Some(0)).map(|node| node.seat)
+        all.iter().find(|node| node.json["sessions"].as_u64() > Some(0)).map(|node| node.node_id)
     };
     let first = wait_until(SOON, "a server has the listener", || serving(&cluster));
     cluster.kill(first);

@@ -13,7 +13,7 @@ over_every_store! {
 /// A server that is cut off from the others shows what it has, but never as current.
 fn a_server_that_is_cut_off_answers_no_current_read(stores: Stores) {
     let cluster = stores.setup().proxied().start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let alone = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let mut alice = Raw::connect(cluster.address(alone), DeviceId([1; 16]));
     alice.register("alice", "a password of alice");

@@ -120,8 +120,8 @@ fn old_servers_are_refused(cluster: &mut Cluster, term: u64) {
         assert!(log.contains("generation 1") && log.contains("generation 2"), "{log}");
         assert!(log.contains("--rejoin"), "{log}");
     }
-    let now = wait_until(LEADER, "seat 3 leads still", || cluster.agreed_among(&[3]));
-    assert_eq!((now.seat, now.term), (3, term), "the old servers changed nothing");
+    let now = wait_until(LEADER, "server 3 leads still", || cluster.agreed_among(&[3]));
+    assert_eq!((now.node_id, now.term), (3, term), "the old servers changed nothing");
 }
 
 fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
@@ -157,8 +157,8 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     assert!(said.contains("generation 2"), "{said}");
 
     cluster.up(3);
-    let leader = wait_until(LEADER, "seat 3 leads alone", || {
-        cluster.agreed_among(&[3]).filter(|node| node.seat == 3)
+    let leader = wait_until(LEADER, "server 3 leads alone", || {
+        cluster.agreed_among(&[3]).filter(|node| node.node_id == 3)
     });
     assert!(leader.term > read(&file)["term"].as_u64().unwrap(), "{leader:?}");
     let texts = receives(&bob, usize::try_from(acked).unwrap());
@@ -200,7 +200,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     assert!(said.contains("rustchat process") && !busy.exists(), "{said}");
 
     // One server falls behind while the others continue.
-    let behind = if leader.seat == 1 { 2 } else { 1 };
+    let behind = if leader.node_id == 1 { 2 } else { 1 };
     let ahead = (1..=3).find(|node_id| *node_id != behind).unwrap();
     cluster.kill(behind);
     alice.send("bob", &["two", "three"]);
@@ -262,7 +262,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let id = read(&file)["cluster"].as_str().unwrap().to_owned();
     recover(&mut cluster, 3, &file, &id, 0);
     cluster.up(3);
-    wait_until(LEADER, "seat 3 leads alone", || cluster.agreed_among(&[3]));
+    wait_until(LEADER, "server 3 leads alone", || cluster.agreed_among(&[3]));
     // The cluster no longer knows some of the numbers that alice's device has used. They are not
     // used again for other messages, not even at the same place in the conversation.
     let sent = alice.send("bob", &["new 1", "new 2"]);

@@ -85,7 +85,7 @@ impl Tail {
 
 fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
     let mut cluster = stores.start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     rooms::create(&cluster, &["ops", "--default"]);
     bob.register();
@@ -192,7 +192,7 @@ fn a_linked_cluster_that_was_away_gets_no_removed_text() {
     let mut east = Cluster::setup().named("east").beside(&west).start(1);
     for (one, other) in [(&west, &east), (&east, &west)] {
         one.leader();
-        one.trusts(other.address(other.leader().seat), &other.fingerprint());
+        one.trusts(other.address(other.leader().node_id), &other.fingerprint());
     }
     let (alice, bob) = (west.person("alice"), east.person("bob"));
     bob.register();
@@ -267,7 +267,7 @@ fn a_leader_without_history_counts_and_cuts_that_of_the_others() {
     cluster.start_all();
     cluster.healthy();
     admin(&cluster, &["status", "--wait", "settled"]);
-    admin(&cluster, &["leader", "transfer", "1"]);
+    cluster.make_leader(1);
     let alice = cluster.person("alice");
     let said = alice.send("alice", &["a secret", "another secret", "hello"]);
     change(&alice, "alice", &["--delete", &said[0].id], &[]);

@@ -211,7 +211,7 @@ fn messages_sent_while_leaders_die_stand_once_in_the_room(stores: Stores) {
             wait_until(Duration::from_secs(30), "messages flow", || {
                 (tail.said().len() >= round * 500).then_some(())
             });
-            let leader = cluster.leader().seat;
+            let leader = cluster.leader().node_id;
             cluster.kill(leader);
             cluster.leader();
             cluster.up(leader);
@@ -298,7 +298,7 @@ fn until_text(raw: &mut Raw, last: &str) -> Vec<String> {
 #[test]
 fn removed_or_banned_members_get_no_more_messages() {
     let cluster = Cluster::start(3);
-    let other = cluster.leader().seat % 3 + 1;
+    let other = cluster.leader().node_id % 3 + 1;
     let alice = cluster.person("alice");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);

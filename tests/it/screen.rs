@@ -25,7 +25,7 @@ fn two_people_see_a_message_rise_and_the_leader_change() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     let mut at_alice = alice.screen();
-    at_alice.wait_for(SOON, &format!("▸ n{} t", leader.seat));
+    at_alice.wait_for(SOON, &format!("▸ n{} t", leader.node_id));
     at_alice.keys("/msg bob hello \x1b[200~bob,\nsecond line\x1b[201~");
     at_alice.wait_for(SOON, "  second line");
     assert!(
@@ -42,12 +42,12 @@ fn two_people_see_a_message_rise_and_the_leader_change() {
     at_bob.wait_for(SOON, "alice  hello bob,");
     at_bob.wait_for(SOON, "second line");
 
-    cluster.kill(leader.seat);
+    cluster.kill(leader.node_id);
     at_alice.keys("nobody leads\r");
     at_bob.wait_for(SOON, "alice  nobody leads");
     at_alice.wait_for(SOON, "✓✓ alice  nobody leads");
     let new = cluster.leader();
-    at_alice.wait_for(SOON, &format!("▸ n{} t{}", new.seat, new.term));
+    at_alice.wait_for(SOON, &format!("▸ n{} t{}", new.node_id, new.term));
     let shown = at_alice.text();
     assert_eq!(shown.matches("nobody leads").count(), 1, "once: {shown}");
     quit(at_alice);
@@ -312,7 +312,7 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     screen.resize(120, 40);
     screen.wait_for(SOON, &"─".repeat(85));
     let leader = cluster.leader();
-    cluster.kill(leader.seat);
+    cluster.kill(leader.node_id);
     screen.keys("\r");
     screen.wait_for(SOON, "✓  alice  sda1 100%");
     screen.keys("\x13disk from:bob\r");

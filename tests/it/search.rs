@@ -63,7 +63,7 @@ fn words_are_found_by_those_who_may_read_them(stores: Stores) {
 #[test]
 fn an_export_tells_what_people_and_servers_did() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     let alice = cluster.person("alice");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);

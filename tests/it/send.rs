@@ -115,7 +115,7 @@ fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
     input.write_all(b"\none\n").unwrap();
     let tail = bob.tail();
     tail.wait_for(4, SOON);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     cluster
         .node_ids()
         .into_iter()

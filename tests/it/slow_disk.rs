@@ -22,7 +22,7 @@ fn a_stream_over_slow_disks_arrives_once_and_shares_its_syncs() {
         .variable("LD_PRELOAD", library.to_str().unwrap())
         .variable(slow_fsync::DELAY, &ADDED.as_micros().to_string())
         .start(3);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
 
     let mut bench = cluster.program();
     bench.args(["bench", "stream", "--json", "--messages", &MESSAGES.to_string(), "--server"]);

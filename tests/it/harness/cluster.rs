@@ -38,7 +38,7 @@ const LOG_LINES: usize = 60;
 /// The status of one server.
 #[derive(Clone, Debug)]
 pub struct NodeStatus {
-    pub seat: u32,
+    pub node_id: u32,
     pub reachable: bool,
     /// `follower`, `candidate`, `leader` or `learner`.
     pub role: String,
@@ -297,7 +297,7 @@ impl Cluster {
     }
 
     pub fn node(&mut self, node_id: u32) -> &mut Node {
-        self.nodes.get_mut(&node_id).unwrap_or_else(|| panic!("no seat {node_id}"))
+        self.nodes.get_mut(&node_id).unwrap_or_else(|| panic!("no server {node_id}"))
     }
 
     /// All node IDs, in order.
@@ -307,7 +307,7 @@ impl Cluster {
 
     /// The node IDs of the servers that should be running.
     pub fn running(&self) -> Vec<u32> {
-        self.nodes.values().filter(|node| node.is_started()).map(|node| node.seat).collect()
+        self.nodes.values().filter(|node| node.is_started()).map(|node| node.node_id).collect()
     }
 
     pub fn paths(&self) -> &Proxies {
@@ -410,7 +410,7 @@ impl Cluster {
         let json = self.status_json();
         let nodes = json["nodes"].as_array().unwrap_or_else(|| panic!("no nodes in {json}"));
         let mut all: Vec<_> = nodes.iter().map(NodeStatus::read).collect();
-        all.sort_by_key(|node| node.seat);
+        all.sort_by_key(|node| node.node_id);
         all
     }
 
@@ -419,13 +419,22 @@ impl Cluster {
         self.agreed_among(&self.node_ids())
     }
 
+    /// Transfers leadership to a server, unless it leads already.
+    #[track_caller]
+    pub fn make_leader(&self, node_id: u32) {
+        wait_until(Duration::from_secs(60), &format!("server {node_id} leads"), || {
+            self.rustchat(&["leader", "transfer", &node_id.to_string()]);
+            self.agreed().filter(|leader| leader.node_id == node_id)
+        });
+    }
+
     /// The leader that the running ones among these servers agree on, if any.
     pub fn agreed_among(&self, node_ids: &[u32]) -> Option<NodeStatus> {
         let mut all = self.status();
-        all.retain(|node| node.reachable && node_ids.contains(&node.seat));
+        all.retain(|node| node.reachable && node_ids.contains(&node.node_id));
         let leader = all.iter().find(|node| node.role == "leader")?;
         let agree = all.iter().all(|node| {
-            node.term == leader.term && (node.role == "leader") == (node.seat == leader.seat)
+            node.term == leader.term && (node.role == "leader") == (node.node_id == leader.node_id)
         });
         agree.then(|| leader.clone())
     }
@@ -468,7 +477,7 @@ impl Cluster {
             let log = node.wrote("log");
             let lines: Vec<_> = log.lines().collect();
             let from = lines.len().saturating_sub(LOG_LINES);
-            eprintln!("--- server {}: the last lines of its log", node.seat);
+            eprintln!("--- server {}: the last lines of its log", node.node_id);
             lines[from..].iter().for_each(|line| eprintln!("{line}"));
         }
     }
@@ -487,7 +496,7 @@ impl NodeStatus {
     fn read(json: &Value) -> Self {
         let number = |key: &str| json[key].as_u64().unwrap_or(0);
         Self {
-            seat: json["id"].as_str().and_then(|id| id.parse().ok()).unwrap_or(0),
+            node_id: json["id"].as_str().and_then(|id| id.parse().ok()).unwrap_or(0),
             reachable: json["reachable"].as_bool().unwrap_or(false),
             role: json["role"].as_str().unwrap_or("").to_owned(),
             term: number("term"),

@@ -13,7 +13,7 @@ pub struct Documents {
 impl Documents {
     /// The database of a server that stores its data in one.
     pub fn of(node: &Node) -> Self {
-        let url = node.store().unwrap_or_else(|| panic!("server {} has no database", node.seat));
+        let url = node.store().unwrap_or_else(|| panic!("server {} has no database", node.node_id));
         let runtime = Runtime::new().unwrap();
         let client = runtime.block_on(Client::with_uri_str(url)).unwrap();
         let database = client.default_database().expect("the URL names a database");

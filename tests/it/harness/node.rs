@@ -49,7 +49,7 @@ pub fn copy(from: &Path, to: &Path) {
 
 /// A server, running or stopped.
 pub struct Node {
-    pub seat: u32,
+    pub node_id: u32,
     pub data: PathBuf,
     home: PathBuf,
     nodes: PathBuf,
@@ -73,7 +73,7 @@ impl Node {
         environment: &[(String, String)],
     ) -> Self {
         Self {
-            seat: node_id,
+            node_id,
             data: home.join(format!("node-{node_id}")),
             home: home.to_owned(),
             nodes: nodes.to_owned(),
@@ -85,7 +85,7 @@ impl Node {
     }
 
     fn file(&self, kind: &str) -> PathBuf {
-        self.home.join(format!("node-{}.{kind}", self.seat))
+        self.home.join(format!("node-{}.{kind}", self.node_id))
     }
 
     fn open(&self, kind: &str) -> File {
@@ -95,11 +95,11 @@ impl Node {
     /// Starts the server with additional `options`. It stops when its standard input closes, so it
     /// also ends when the test is killed.
     pub fn start(&mut self, options: &[&str]) {
-        assert!(self.child.is_none(), "server {} runs already", self.seat);
+        assert!(self.child.is_none(), "server {} runs already", self.node_id);
         let mut command = program_at(&self.binary, &self.home);
         command.arg("serve").arg("--until-stdin-closes");
         command.arg("--nodes").arg(&self.nodes);
-        command.arg("--node").arg(self.seat.to_string());
+        command.arg("--node").arg(self.node_id.to_string());
         command.arg("--data").arg(&self.data).args(&self.options).args(options);
         command.env("RUSTCHAT_LOG", "error,rustchat=debug");
         command.envs(self.environment.iter().map(|(name, value)| (name, value)));
@@ -125,7 +125,7 @@ impl Node {
 
     /// Moves the server to another machine without any data. Its options stay.
     pub fn moved(&mut self, machine: &str) {
-        assert!(self.child.is_none(), "server {} runs", self.seat);
+        assert!(self.child.is_none(), "server {} runs", self.node_id);
         self.home = self.home.join(machine);
         std::fs::create_dir(&self.home).unwrap();
         self.data = self.home.join("data");
@@ -147,7 +147,7 @@ impl Node {
         command.args(["store", "check"]).args(options);
         match self.store() {
             Some(url) => {
-                command.args(["--store", url, "--node", &self.seat.to_string()]);
+                command.args(["--store", url, "--node", &self.node_id.to_string()]);
                 command.arg("--nodes").arg(&self.nodes);
             }
             None => drop(command.arg(&self.data)),
@@ -161,7 +161,7 @@ impl Node {
         command.args(words);
         match self.store() {
             Some(url) => {
-                command.args(["--store", url, "--node", &self.seat.to_string()]);
+                command.args(["--store", url, "--node", &self.node_id.to_string()]);
                 command.arg("--nodes").arg(&self.nodes);
             }
             None => drop(command.arg("--data").arg(&self.data)),
@@ -174,7 +174,7 @@ impl Node {
     }
 
     pub fn pid(&self) -> u32 {
-        self.child.as_ref().map(Child::id).unwrap_or_else(|| panic!("{} is down", self.seat))
+        self.child.as_ref().map(Child::id).unwrap_or_else(|| panic!("{} is down", self.node_id))
     }
 
     /// Kills the server with SIGKILL, and waits for its end.
@@ -187,8 +187,8 @@ impl Node {
 
     /// Waits until the server ends by itself.
     pub fn ended(&mut self, deadline: Duration) -> ExitStatus {
-        let what = format!("server {} ends", self.seat);
-        let child = self.child.as_mut().unwrap_or_else(|| panic!("{} is down", self.seat));
+        let what = format!("server {} ends", self.node_id);
+        let child = self.child.as_mut().unwrap_or_else(|| panic!("{} is down", self.node_id));
         let status = super::wait_until(deadline, &what, || child.try_wait().unwrap());
         self.child = None;
         status

@@ -95,7 +95,7 @@ impl Proxies {
                 listener.set_nonblocking(true).unwrap();
                 let acceptor = Acceptor {
                     shared: Arc::clone(&shared),
-                    seat: node_id,
+                    node_id,
                     target: (place.host(node_id), port).into(),
                     between_servers,
                 };
@@ -183,7 +183,7 @@ impl Drop for Proxies {
 /// A listening socket of the proxy.
 struct Acceptor {
     shared: Arc<Shared>,
-    seat: u32,
+    node_id: u32,
     target: SocketAddr,
     between_servers: bool,
 }
@@ -213,7 +213,7 @@ impl Acceptor {
         let link = Arc::new(Link {
             shared: Arc::clone(&self.shared),
             dialler: Mutex::new(None),
-            listener: self.seat,
+            listener: self.node_id,
             number,
             between_servers: self.between_servers,
             near,

@@ -9,7 +9,7 @@ use std::net::TcpStream;
 #[test]
 fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
     let mut hooked = Hooked::start(Cluster::of(3));
-    let leader = hooked.cluster.leader().seat;
+    let leader = hooked.cluster.leader().node_id;
     let (next, last) = (leader % 3 + 1, (leader + 1) % 3 + 1);
     for text in [ALERT, "down", "up", "down"] {
         std::thread::scope(|scope| {

@@ -186,7 +186,7 @@ fn a_device_gets_what_it_has_not_confirmed() {
 #[test]
 fn without_a_majority_a_message_waits_and_is_not_echoed() {
     let (mut cluster, _) = start(3);
-    let own = cluster.leader().seat;
+    let own = cluster.leader().node_id;
     let [mut bob, mut gone] =
         ["bob", "gone"].map(|nick| Irc::register(address(&cluster, own), nick, MODERN));
     (1..=3).filter(|id| *id != own).for_each(|id| cluster.kill(id));

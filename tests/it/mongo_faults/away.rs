@@ -31,7 +31,7 @@ fn a_leader_whose_database_is_too_slow_cut_or_unreachable_leaves_the_lead_and_co
         (both, Flow::Swallow),
     ];
     for (ways, trouble) in troubles {
-        let node_id = servers.cluster.leader().seat;
+        let node_id = servers.cluster.leader().node_id;
         ways.iter().for_each(|from| servers.way(node_id).set_from(*from, trouble));
         servers.goes_on_without(node_id);
         chat.flows();
@@ -63,7 +63,7 @@ fn a_follower_without_its_database_changes_nothing_for_the_others() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
     let leader = servers.cluster.leader();
-    let node_id = servers.others(leader.seat)[0];
+    let node_id = servers.others(leader.node_id)[0];
     for trouble in [Flow::Slow(TOO_SLOW), Flow::Cut, Flow::Swallow] {
         servers.way(node_id).set(trouble);
         servers.goes_on_without(node_id);
@@ -71,7 +71,7 @@ fn a_follower_without_its_database_changes_nothing_for_the_others() {
         servers.way(node_id).set(Flow::Open);
         servers.comes_back(node_id);
         let now = servers.cluster.leader();
-        assert_eq!((now.seat, now.term), (leader.seat, leader.term), "the leader stays");
+        assert_eq!((now.node_id, now.term), (leader.node_id, leader.term), "the leader stays");
     }
     let sent = chat.end();
     servers.hold(&sent);
@@ -84,7 +84,7 @@ fn a_short_trouble_is_bridged() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
     let before = servers.cluster.leader();
-    let way = servers.way(before.seat);
+    let way = servers.way(before.node_id);
     // Writes of entries, of the log's end, and of messages. Each is cut off before it is stored,
     // and after.
     let traps = [&b"payload"[..], b"last", b"messages"];
@@ -104,7 +104,7 @@ fn a_short_trouble_is_bridged() {
     way.set(Flow::Open);
     chat.flows();
     let after = servers.cluster.leader();
-    assert_eq!((after.seat, after.term), (before.seat, before.term), "the leader stays");
+    assert_eq!((after.node_id, after.term), (before.node_id, before.term), "the leader stays");
     let sent = chat.end();
     servers.hold(&sent);
 }

@@ -66,15 +66,15 @@ fn a_second_process_is_refused_and_the_first_goes_on() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
     let leader = servers.cluster.leader();
-    let pid = servers.cluster.node(leader.seat).pid().to_string();
-    let mut second = Second::start(&servers, leader.seat);
+    let pid = servers.cluster.node(leader.node_id).pid().to_string();
+    let mut second = Second::start(&servers, leader.node_id);
     let code = wait_until(TAKES, "the second one ends", || second.child.try_wait().unwrap()).code();
     let said = second.wrote();
     assert_eq!(code, Some(CONFIG), "{said}");
     assert!(said.contains(&format!("pid {pid}")) && said.contains("host"), "{said}");
     chat.flows();
     let now = servers.cluster.leader();
-    assert_eq!((now.seat, now.term), (leader.seat, leader.term));
+    assert_eq!((now.node_id, now.term), (leader.node_id, leader.term));
     let sent = chat.end();
     servers.hold(&sent);
 }
@@ -87,7 +87,7 @@ fn a_stalled_process_whose_database_was_taken_over_ends_without_a_word() {
     let shared = mongo_uri();
     let mut servers = Servers::with([shared; 3], Setup::proxied);
     let chat = Chat::start(&servers.cluster);
-    let leader = servers.cluster.leader().seat;
+    let leader = servers.cluster.leader().node_id;
     let node_id = servers.others(leader)[0];
     servers.cluster.signal(node_id, "STOP");
     // Requests that the paused process finds when it continues: entries and votes.
@@ -134,7 +134,7 @@ fn killed_servers_come_back_at_once_with_everything() {
     let uri = private.uri();
     let mut servers = Servers::on([&uri; 3]);
     let chat = Chat::start(&servers.cluster);
-    let leader = servers.cluster.leader().seat;
+    let leader = servers.cluster.leader().node_id;
     servers.cluster.kill(leader);
     servers.cluster.up(leader);
     servers.comes_back(leader);

@@ -94,7 +94,7 @@ impl Servers {
     #[track_caller]
     pub fn lead(&mut self, node_id: u32) {
         for _ in 0..10 {
-            let leader = self.cluster.leader().seat;
+            let leader = self.cluster.leader().node_id;
             if leader == node_id {
                 return;
             }
@@ -107,7 +107,10 @@ impl Servers {
 
     fn of(&self, node_id: u32) -> Value {
         let all = self.cluster.status();
-        all.into_iter().find(|node| node.seat == node_id).map(|node| node.json).unwrap_or_default()
+        all.into_iter()
+            .find(|node| node.node_id == node_id)
+            .map(|node| node.json)
+            .unwrap_or_default()
     }
 
     /// Why the server has given up its database; `None` if it has not.

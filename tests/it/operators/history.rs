@@ -34,7 +34,7 @@ fn events_survive_a_restart_of_all_servers() {
     let all = events(&cluster);
     let elected = |e: &&Value| e["kind"] == "elected" && e["term"] == first.term;
     let elected = all.iter().find(elected).expect("the first election is told");
-    assert_eq!(elected["node"], first.seat.to_string());
+    assert_eq!(elected["node"], first.node_id.to_string());
     let admin: Vec<_> = all.iter().filter(|e| e["kind"] == "admin").collect();
     let transfer = format!("leader transfer {other}");
     for command in ["registration invite", "invite --valid", "registration closed", &transfer] {

@@ -15,7 +15,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
     assert!(said.starts_with(&format!("server {to} leads in term ")), "{said}");
     // The last server may hear of the new leader a moment later.
     let after = cluster.leader();
-    assert_eq!(after.seat, to);
+    assert_eq!(after.node_id, to);
     assert!(after.term > before.term);
     let shown = cluster.done(&["leader", "show"]);
     assert!(shown.starts_with(&format!("n{to} leads in term {}", after.term)), "{shown}");
@@ -26,7 +26,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
     assert!(said.contains("server 9 is not a voter"), "{said}");
 
     cluster.done(&["leader", "step-down"]);
-    assert_ne!(cluster.leader().seat, to);
+    assert_ne!(cluster.leader().node_id, to);
     let cause = wait_until(SOON, "somebody tells why", || {
         let json = cluster.status_json();
         json["last_leader"]["cause"].as_str().map(str::to_owned)
@@ -37,7 +37,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
 #[test]
 fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let gone: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     gone.iter().for_each(|node_id| cluster.kill(*node_id));
@@ -70,7 +70,7 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     alice.register();
     alice.send("bob", &["before"]);
     tail.wait_for(1, SOON);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     // Bob's client has to move if it is connected to one of these.
     let other = follower(&cluster);
     for node_id in [other, leader] {
@@ -84,7 +84,7 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
             cluster.done(&["undrain", &node_id.to_string()]);
         }
     }
-    assert_ne!(cluster.leader().seat, leader);
+    assert_ne!(cluster.leader().node_id, leader);
     alice.send("bob", &["after"]);
     tail.wait_for(2, SOON);
     let json = cluster.status_json();
@@ -102,7 +102,7 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
 fn a_server_that_the_majority_needs_is_not_drained() {
     let mut cluster = Cluster::start(3);
     let node_id = follower(&cluster);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     let third = cluster.node_ids().into_iter().find(|s| ![node_id, leader].contains(s)).unwrap();
     cluster.kill(third);
     let refused = || {

@@ -77,7 +77,7 @@ fn a_member_with_a_wrong_address_changes_no_majority() {
 #[test]
 fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     cluster.kill(others[0]);
@@ -101,7 +101,7 @@ fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
 #[test]
 fn the_leader_is_removed_after_it_has_handed_over() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.healthy().seat;
+    let leader = cluster.healthy().node_id;
     let said = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
     assert!(said.contains(&format!("server {leader} is no longer a member")), "{said}");
     assert_eq!(cluster.node(leader).ended(SOON).code(), Some(65));
@@ -118,7 +118,7 @@ fn the_leader_is_removed_after_it_has_handed_over() {
 #[test]
 fn an_order_that_is_not_committed_is_not_called_done() {
     let cluster = Cluster::setup().proxied().start(3);
-    let old = cluster.healthy().seat;
+    let old = cluster.healthy().node_id;
     let (admin, host) = (cluster.admin(old).to_string(), cluster.host(1).to_string());
     cluster.paths().part(&[old], 3, Path::Swallow);
     let order = ["member", "add", "7", &host, "--client", "1", "--peer", "2", "--admin", &admin];
@@ -130,7 +130,7 @@ fn an_order_that_is_not_committed_is_not_called_done() {
     cluster.paths().part(&[old], 3, Path::Open);
     let after = cluster.leader();
     cluster.same_state();
-    assert_ne!(after.seat, old);
+    assert_ne!(after.node_id, old);
     let list = cluster.done(&["member", "list"]);
     assert!(!list.contains("n7"), "what a majority never had is gone: {list}");
 }

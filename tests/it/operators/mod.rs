@@ -29,6 +29,6 @@ pub fn get(address: SocketAddr, path: &str) -> std::io::Result<(u16, String)> {
 
 /// The node ID of a follower.
 fn follower(cluster: &Cluster) -> u32 {
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap()
 }

@@ -106,7 +106,7 @@ fn an_unresolvable_host_is_added_only_when_forced() {
 #[test]
 fn the_leader_of_three_moves_under_load() {
     let cluster = Cluster::start(3);
-    let (leader, host) = (cluster.healthy().seat, cluster.elsewhere(3));
+    let (leader, host) = (cluster.healthy().node_id, cluster.elsewhere(3));
     let conf = cluster.conf_with(leader, host);
     moves_under_load(cluster, leader, &conf, &[&host.to_string()]);
 }

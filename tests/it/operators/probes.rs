@@ -10,7 +10,7 @@ const SOON: Duration = Duration::from_secs(10);
 #[test]
 fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.leader().seat;
+    let leader = cluster.leader().node_id;
     let node_ids = cluster.node_ids();
     for node_id in &node_ids {
         let ready =
@@ -56,8 +56,8 @@ fn every_server_tells_the_cluster_its_events_and_its_numbers() {
     assert_eq!(status["from"], node_id.to_string());
     assert!(status["leader"].is_object(), "{status}");
     assert_eq!(status["nodes"].as_array().unwrap().len(), 3);
-    assert_eq!(status["leader"]["id"], leader.seat.to_string());
-    let (code, body) = get(cluster.admin(leader.seat), "/v1/events").unwrap();
+    assert_eq!(status["leader"]["id"], leader.node_id.to_string());
+    let (code, body) = get(cluster.admin(leader.node_id), "/v1/events").unwrap();
     let events: Value = serde_json::from_str(&body).unwrap();
     let kinds: Vec<_> =
         events["events"].as_array().unwrap().iter().filter_map(|e| e["kind"].as_str()).collect();
@@ -67,9 +67,10 @@ fn every_server_tells_the_cluster_its_events_and_its_numbers() {
         assert!(kinds.contains(&kind), "{kind} in {kinds:?}");
     }
     let last = events["events"].as_array().unwrap().last().unwrap()["id"].as_str().unwrap();
-    let (_, body) = get(cluster.admin(leader.seat), &format!("/v1/events?after={last}")).unwrap();
+    let (_, body) =
+        get(cluster.admin(leader.node_id), &format!("/v1/events?after={last}")).unwrap();
     assert!(body.contains("\"events\":[]"), "nothing is told twice: {body}");
-    numbers(&cluster, leader.seat);
+    numbers(&cluster, leader.node_id);
 }
 
 /// The metrics match what was done, in the format of Prometheus.

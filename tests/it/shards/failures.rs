@@ -91,7 +91,7 @@ fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
 fn a_leader_that_is_cut_off_is_replaced_and_gets_its_share_back() {
     let mut cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 2, SHORT_LOG);
     let mut history = History::fill(&cluster, 16, 3);
-    let alone = cluster.leader().seat;
+    let alone = cluster.leader().node_id;
     let others = [alone % 3 + 1, (alone + 1) % 3 + 1];
     cluster.paths().part(&[alone], 3, Path::Swallow);
     cluster.leader_among(&others);

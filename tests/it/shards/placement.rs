@@ -53,9 +53,7 @@ fn retention_reaches_all_holders_and_a_move_brings_nothing_back() {
     let mut cluster = Sharded::start(&[1, 1, 0], 2);
     let mut history = History::fill(&cluster, 8, 5);
     history.write_to(&cluster, 1, &[history.rooms[7]], 1);
-    if cluster.leader().seat != 3 {
-        cluster.eventually(&["leader", "transfer", "3"]);
-    }
+    cluster.make_leader(3);
     cluster.kill(2);
     // Room for the last message alone.
     cluster.eventually(&["retention", "set", "--size", "300B", "--yes"]);

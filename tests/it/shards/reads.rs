@@ -147,7 +147,7 @@ fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
         cluster.part(1).held.is_empty().then_some(())
     });
     cluster.settled();
-    let follower = if cluster.leader().seat == 2 { 3 } else { 2 };
+    let follower = if cluster.leader().node_id == 2 { 3 } else { 2 };
     let mut raw = history.connect(&cluster, 1);
     cluster.signal(follower, "STOP");
     check(&mut raw);

@@ -8,12 +8,13 @@ use rustchat::chat::shards::slot_of;
 over_every_store!(a_leader_gathers_what_it_does_not_hold);
 
 const SENT: &str = "sending a snapshot";
+const NOT_SENT: &str = "sending a snapshot failed";
 
-fn make_leader(cluster: &Sharded, node_id: u32) {
-    wait_until(SOON, &format!("server {node_id} leads"), || {
-        cluster.rustchat(&["leader", "transfer", &node_id.to_string()]);
-        cluster.agreed().filter(|leader| leader.seat == node_id)
-    });
+/// Whether a server has logged exactly this message about another one.
+fn has_logged(cluster: &Sharded, node_id: u32, message: &str, about: u32) -> bool {
+    let log = cluster.log(node_id);
+    let mut lines = log.lines().flat_map(serde_json::from_str::<serde_json::Value>);
+    lines.any(|line| line["msg"] == message && line["seat"] == about)
 }
 
 /// Waits until all running servers have applied the same entries.
@@ -32,7 +33,7 @@ fn with_a_holder_behind(stores: Stores) -> (Sharded, History) {
     let mut cluster = Sharded::start_with(stores.setup(), &[9, 1, 1, 0, 0], 2, &small_log);
     assert_eq!(cluster.part(1).held.len(), 256);
     let mut history = History::fill(&cluster, 16, 3);
-    make_leader(&cluster, 1);
+    cluster.make_leader(1);
     caught_up(&cluster);
     cluster.kill(2);
     cluster.kill(3);
@@ -44,12 +45,13 @@ fn with_a_holder_behind(stores: Stores) -> (Sharded, History) {
             cluster.status_of(1).filter(|status| status.snapshot_index > before)
         });
     }
-    wait_until(SOON, "the log is purged", || cluster.log(1).find("the log is purged"));
-    make_leader(&cluster, 1);
+    cluster.make_leader(1);
+    // Raft puts off a purge while it still tries to send the entries.
+    wait_until(SOON, "the log is purged", || has_logged(&cluster, 1, NOT_SENT, 3).then_some(()));
     cluster.up(3);
     caught_up(&cluster);
-    assert!(cluster.log(1).contains(SENT));
-    make_leader(&cluster, 3);
+    assert!(has_logged(&cluster, 1, SENT, 3));
+    cluster.make_leader(3);
     (cluster, history)
 }
 
@@ -57,7 +59,7 @@ fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
     let (mut cluster, history) = with_a_holder_behind(stores);
     cluster.up(2);
     caught_up(&cluster);
-    assert!(cluster.log(3).contains(SENT));
+    assert!(has_logged(&cluster, 3, SENT, 2));
     cluster.eventually(&["verify"]);
     cluster.kill(1);
     history.check(&cluster, 2);
