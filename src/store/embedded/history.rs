@@ -14,6 +14,7 @@ use crate::chat::ids::ConversationId;
 use crate::store::record::{Checkpoint, Row, Table};
 use crate::store::{StoreError, deletions, tables};
 use crate::wire::stored;
+use fjall::config::PartitioningPolicy;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch};
 
 /// Maximum bytes of message rows in memory before they are written out. Larger than for other rows,
@@ -39,11 +40,19 @@ pub(super) fn key_of(table: u8, key: &[u8]) -> Vec<u8> {
     full
 }
 
+/// Splits the filter and the index of each table into small blocks. A whole filter can be too large
+/// for the cache, and is then read again for every row.
+fn partitioned() -> KeyspaceCreateOptions {
+    KeyspaceCreateOptions::default()
+        .filter_block_partitioning_policy(PartitioningPolicy::all(true))
+        .index_block_partitioning_policy(PartitioningPolicy::all(true))
+}
+
 impl History {
     /// Opens both keyspaces, or creates them.
     pub(super) fn open(db: &Database, generation: u64) -> Result<Self, StoreError> {
         let runs = db.keyspace(&format!("history-{generation}"), || {
-            KeyspaceCreateOptions::default()
+            partitioned()
                 .max_memtable_size(HISTORY_MEMTABLE)
                 // Any file of long values is rewritten once one of them is removed.
                 .with_kv_separation(Some(
@@ -52,9 +61,8 @@ impl History {
                         .staleness_threshold(f32::MIN_POSITIVE),
                 ))
         });
-        let index = db.keyspace(&format!("index-{generation}"), || {
-            KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE)
-        });
+        let index = db
+            .keyspace(&format!("index-{generation}"), || partitioned().max_memtable_size(MEMTABLE));
         Ok(Self { generation, runs: runs.map_err(failed)?, index: index.map_err(failed)? })
     }
 
@@ -155,6 +163,30 @@ mod tests {
             history.put_upto(&mut batch, &step.checkpoint);
         }
         batch.commit().unwrap();
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_row_is_found_without_reading_a_whole_filter() {
+        let bytes_read = || -> u64 {
+            let io = std::fs::read_to_string("/proc/thread-self/io").unwrap();
+            io.lines().find_map(|line| line.strip_prefix("rchar: ")).unwrap().parse().unwrap()
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let db = Database::builder(dir.path()).cache_size(0).open().unwrap();
+        let history = History::open(&db, 0).unwrap();
+        for keyspace in [&history.runs, &history.index] {
+            let mut batch = db.batch();
+            // Their filter has more than 64 KiB.
+            (0..60_000_u32).for_each(|key| batch.insert(keyspace, key.to_be_bytes(), [1]));
+            batch.commit().unwrap();
+            super::super::reclaim::flush(keyspace).unwrap();
+            keyspace.major_compact().unwrap();
+            let before = bytes_read();
+            assert!(keyspace.contains_key(30_000_u32.to_be_bytes()).unwrap());
+            let read = bytes_read() - before;
+            assert!((1..32 << 10).contains(&read), "{read} bytes for one row");
+        }
     }
 
     #[test]

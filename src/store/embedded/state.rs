@@ -29,8 +29,9 @@ use std::time::{Duration, Instant};
 /// Maximum bytes of rows in memory per keyspace before they are written out. Up to five such
 /// memtables can exist at a time while the disk is slow.
 pub(super) const MEMTABLE: u64 = 4 << 20;
-/// Size of the block cache in bytes.
-const CACHE: u64 = 8 << 20;
+/// Bytes of block cache for each processor. `fjall` divides them into four parts, each of which must
+/// hold the largest filter of a history that 0.1.0 has created: about 2 MiB.
+const CACHE_PER_CORE: u64 = 16 << 20;
 /// Maximum size of the journal in bytes; the minimum that `fjall` accepts.
 const JOURNAL: u64 = 64 << 20;
 /// Number of `fjall` worker threads. `fjall` 3.1 reserves the first for flushes: it requeues
@@ -137,8 +138,9 @@ impl StateStore {
     /// Opens the state in `dir` and discards what an unfinished snapshot left.
     pub(super) fn open(dir: &Path) -> Result<Self, StoreError> {
         journal::cut_torn_tail(dir)?;
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let db = Database::builder(dir)
-            .cache_size(CACHE)
+            .cache_size(CACHE_PER_CORE * cores.next_power_of_two() as u64)
             .max_journaling_size(JOURNAL)
             .worker_threads(WORKERS)
             .max_cached_files(Some(FILES))
