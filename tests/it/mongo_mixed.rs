@@ -100,7 +100,9 @@ fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec
     sent.extend(alice.send("bob", &["not for all"]));
     cluster.kill(others[1]);
     cluster.up(others[0]);
-    assert_eq!(with(cluster, 2), node_id, "who has the message leads");
+    assert_eq!(with(cluster, 2), node_id, "the server with the message leads");
+    // Two restarted servers that have not heard the leader yet could elect another one.
+    sent.extend(alice.send("bob", &["for these two"]));
     cluster.up(others[1]);
     assert_eq!(with_all(cluster), node_id);
 }

@@ -246,7 +246,9 @@ fn messages_written_without_a_majority_arrive_once() {
     cluster.up(2);
     cluster.leader();
     let mut screen = alice.screen();
-    let at_carol = carol.tail().wait_for(1, SOON);
+    // It keeps running, because it reports the message as read only after printing it.
+    let carols_tail = carol.tail();
+    let at_carol = carols_tail.wait_for(1, SOON);
     assert_eq!(
         at_carol.iter().map(|m| m.text.as_str()).collect::<Vec<_>>(),
         ["do not restart db2"]
