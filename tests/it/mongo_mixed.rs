@@ -1,8 +1,7 @@
 //! One server with MongoDB and two with data directories. Either kind can lead, and can catch up
 //! from the other.
 
-use crate::harness::{Cluster, LEADER, Node, Person, Said, Stores, wait_until};
-use serde_json::Value;
+use crate::harness::{Cluster, LEADER, Person, Said, Stores, wait_until};
 use std::time::Duration;
 
 /// The server with MongoDB.
@@ -107,28 +106,21 @@ fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec
     assert_eq!(with_all(cluster), node_id);
 }
 
-/// The lines with this message in a server's log.
-fn said(node: &Node, message: &str) -> Vec<Value> {
-    let log = node.wrote("log");
-    let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    lines.filter(|line| line["msg"] == message).collect()
-}
-
 /// While `to` is down, it misses so much that the leader `from` has to send it a snapshot.
 fn catch_up(cluster: &mut Cluster, from: u32, to: u32, alice: &Person, sent: &mut Vec<Said>) {
     let text = "x".repeat(1000);
-    let tries = said(cluster.node(from), "sending a snapshot failed").len();
+    let tries = cluster.logged(from, "sending a snapshot failed").len();
     for _ in 0..GOES {
         sent.extend(alice.send("bob", &vec![text.as_str(); MUCH]));
     }
     wait_until(SOON, "what the other one misses is purged: only a snapshot helps", || {
-        let now = said(cluster.node(from), "sending a snapshot failed");
+        let now = cluster.logged(from, "sending a snapshot failed");
         now[tries..].iter().any(|line| line["seat"] == to).then_some(())
     });
-    let before = said(cluster.node(from), "sending a snapshot").len();
+    let before = cluster.logged(from, "sending a snapshot").len();
     cluster.up(to);
     wait_until(SOON, &format!("server {from} sends a snapshot to {to}"), || {
-        let now = said(cluster.node(from), "sending a snapshot");
+        let now = cluster.logged(from, "sending a snapshot");
         now[before..].iter().any(|line| line["seat"] == to).then_some(())
     });
     assert_eq!(with_all(cluster), from);

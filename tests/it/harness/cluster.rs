@@ -218,6 +218,13 @@ impl Cluster {
         self.nodes[&node_id].wrote("log")
     }
 
+    /// The lines with exactly this message in a server's log.
+    pub fn logged(&self, node_id: u32, message: &str) -> Vec<Value> {
+        let log = self.log(node_id);
+        let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        lines.filter(|line| line["msg"] == message).collect()
+    }
+
     /// Writes a `nodes.conf` in which one server has another address.
     pub fn conf_with(&self, node_id: u32, host: Ipv4Addr) -> PathBuf {
         let text = std::fs::read_to_string(self.conf()).unwrap();

@@ -19,6 +19,8 @@ mod stores;
 pub use crate::support::signal::signal;
 pub use crate::support::wait::{wait_until, watch};
 pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
+#[cfg(feature = "mongodb")]
+pub use database::Documents;
 pub use forward::Forward;
 pub use node::{PROGRAM, copy, program};
 pub use person::{Guard, Person, Said, Talk, ends, texts};
@@ -27,5 +29,3 @@ pub use pty::Terminal;
 pub use raw::Raw;
 pub use stores::Stores;
 pub(crate) use stores::over_every_store;
-#[cfg(feature = "mongodb")]
-pub use {database::Documents, node::Node};

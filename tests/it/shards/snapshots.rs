@@ -12,9 +12,7 @@ const NOT_SENT: &str = "sending a snapshot failed";
 
 /// Whether a server has logged exactly this message about another one.
 fn has_logged(cluster: &Sharded, node_id: u32, message: &str, about: u32) -> bool {
-    let log = cluster.log(node_id);
-    let mut lines = log.lines().flat_map(serde_json::from_str::<serde_json::Value>);
-    lines.any(|line| line["msg"] == message && line["seat"] == about)
+    cluster.logged(node_id, message).iter().any(|line| line["seat"] == about)
 }
 
 /// Waits until all running servers have applied the same entries.
