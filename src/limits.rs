@@ -207,8 +207,8 @@ pub const SESSION_EVENTS: usize = 64;
 pub const SESSION_OUT_BYTES: usize = 64 * 1024;
 /// Deadline for hello, login and registration together.
 pub const LOGIN_TIME: Duration = Duration::from_secs(10);
-/// The part of that time which the client may take until it has said who it is. The server only
-/// waits for it meanwhile.
+/// The part of that time within which the client must identify itself. Until then the server only
+/// waits for it.
 pub const LOGIN_STEP_TIME: Duration = Duration::from_secs(5);
 /// A frame from a client must be complete this long after its first byte. In a long frame, the
 /// bytes must not pause for longer than this.
@@ -230,8 +230,8 @@ pub const CLIENT_SLOW: Duration = Duration::from_secs(600);
 pub const PEER_SILENCE: Duration = Duration::from_millis(1200);
 /// Payload of one frame between servers, in bytes: the most that a heartbeat may have to wait for.
 pub const PEER_FRAGMENT: usize = 32 * 1024;
-/// What every fragment costs of a lane's credit in addition to its payload, in bytes. So messages
-/// without payload are bounded, too.
+/// Lane credit that each fragment costs in addition to its payload, in bytes. So messages without
+/// payload are bounded, too.
 pub const PEER_FRAGMENT_COST: usize = 128;
 /// Credit of the control lane, in bytes and per direction. Its messages are small.
 pub const PEER_CONTROL_BYTES: usize = 512 * 1024;
@@ -326,7 +326,7 @@ pub const GUEST_ROWS: usize = ROOM_ROWS / 2;
 /// Stretches of messages of one device that wait for rooms of other clusters, and one more that was
 /// refused there. Bounded, because they are in a row that each of its messages writes.
 pub const UNPLACED: usize = 64;
-/// Rooms that new users are members of at once.
+/// Rooms that new users join automatically.
 pub const DEFAULT_ROOMS: usize = 16;
 /// Bytes of a room's topic. Bounded, because each log entry with a message writes the room's row.
 pub const TOPIC_BYTES: usize = 400;
@@ -375,8 +375,8 @@ pub const PRESENCE_CHECK: Duration = Duration::from_secs(10);
 /// Users stay online for this long after their last connection or its server has ended, because
 /// most connect again at once.
 pub const PRESENCE_LINGER: Duration = Duration::from_secs(10);
-/// Somebody who was reported to be writing still is for this long. Twice `WRITING_INTERVAL`, so
-/// that one report may be late.
+/// How long a user is shown as writing after a report. Twice `WRITING_INTERVAL`, so that one report
+/// may be late.
 pub const WRITING_TIME: Duration = Duration::from_secs(6);
 /// A client reports at most this often that its user is writing.
 pub const WRITING_INTERVAL: Duration = Duration::from_secs(3);

@@ -42,7 +42,7 @@ const IN_FLIGHT: u64 = 16_384;
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub job: Job,
-    /// Messages in all.
+    /// Total number of messages.
     pub messages: u64,
     /// Bytes of a body; at least 17.
     pub size: usize,

@@ -136,7 +136,6 @@ impl Report {
         }
     }
 
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let figures = &self.figures;

@@ -1,5 +1,5 @@
-//! The job of searching: how soon a search in many messages has its first result and its end, and
-//! how much later other messages arrive meanwhile.
+//! The search benchmark: the time to the first result and to the end of a search in many messages,
+//! and the latency that searches add to other messages.
 
 use super::clients::DEADLINE;
 use super::figures::secured;
@@ -14,9 +14,9 @@ use std::convert::Infallible;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
-/// Every message of a benchmark has it, in its time.
+/// A search term that matches the timestamp in every benchmark message.
 const COMMON: &str = "18";
-/// No message has it.
+/// A search term that matches no message.
 const NOWHERE: &str = "no message says this";
 
 /// The messages that others send meanwhile.
@@ -38,7 +38,7 @@ pub(crate) struct SearchReport {
     pub searched: u64,
     /// Milliseconds until the first result of a word that every message has.
     pub first_ms: f64,
-    /// Milliseconds until the end of a search for what no message has.
+    /// Milliseconds until the end of a search without matches.
     pub complete_ms: f64,
     /// Searches that were completed while others sent messages.
     pub searches: u64,
@@ -122,7 +122,6 @@ fn ms(time: Duration) -> f64 {
 }
 
 impl SearchReport {
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let (alone, during) = (&self.alone.figures, &self.during.figures);

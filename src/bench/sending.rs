@@ -78,7 +78,6 @@ impl Sender {
         Self { burst: burst.max(1), ..self }
     }
 
-    /// Sets an observer.
     pub(super) fn observed_by(mut self, observer: impl SendObserver + 'static) -> Self {
         self.ledger.observer = Some(Box::new(observer));
         self

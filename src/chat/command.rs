@@ -69,7 +69,7 @@ pub enum Command {
     AddRemoteUser(AddRemoteUser),
     /// Imports exports of another cluster.
     Import(Import),
-    /// Records what another cluster knows, as its hello says. Proposed from
+    /// Records the feature bits from another cluster's hello. Proposed from
     /// [`super::state::ROOMS_FORMAT`] on.
     SetLinkFeatures {
         cluster: ClusterId,
@@ -180,7 +180,7 @@ pub struct SetPassword {
     pub change: ChangeId,
 }
 
-/// Who requests a change of a room.
+/// The requester of a room change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Requester {
     User {
@@ -220,7 +220,7 @@ pub enum RoomAction {
     },
     /// Joining, leaving, inviting, removing, banning, promoting: all give a user a role.
     SetRole { user: UserId, role: RoomRole },
-    /// Sets what the requester wants to be told.
+    /// Sets the requester's notification level.
     SetNotify(Notify),
     /// Leaves the room or removes a user, with a reason in the note. It has the limits of a topic.
     Remove { user: UserId, reason: String },
@@ -438,9 +438,9 @@ pub struct HookPost {
     pub token_hash: [u8; 32],
     /// Random for each request, so that submitting the command again has no effect.
     pub id: u64,
-    /// Hash of what the post is about, such as a group of alerts.
+    /// Hash of the post's subject, such as a group of alerts.
     pub subject: u64,
-    /// Hash of what it says about that.
+    /// Hash of the post's content.
     pub key: u64,
     /// How long later posts can be repeats of this one.
     pub window_ms: u64,

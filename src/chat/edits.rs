@@ -1,6 +1,5 @@
-//! Who may edit and delete messages, and react to them. Each of these is a message itself, which
-//! refers to the other one. The state does not know the other message, but it knows whose device
-//! has sent it.
+//! Permissions for edits, deletions and reactions. Each of these is a message that refers to a
+//! target message. The state does not hold the target, but knows whose device sent it.
 
 use super::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
 use super::link::{KNOWS_EDITS, Link};
@@ -38,7 +37,7 @@ impl State {
             return Err(Refusal::NoEditsThere);
         }
         if message.group == Group::MAX && self.is_copy(id) {
-            // Such IDs are given to what third clusters write.
+            // A copy assigns such IDs to messages from third clusters.
             return Err(Refusal::ThirdCluster);
         }
         let author = self.author(from, message).ok_or(Refusal::NoSuchMessage)?;
@@ -52,12 +51,12 @@ impl State {
             KIND_DELETION if author != from.user && !is_moderator() => Err(Refusal::NotAuthor),
             KIND_REACTION if !is_short(body) => Err(Refusal::BodySize),
             KIND_EDIT | KIND_DELETION | KIND_REACTION => Ok(()),
-            // Only servers write what is left of a change.
+            // Only servers write the tombstone of a change.
             _ => Err(Refusal::Protocol),
         }
     }
 
-    /// Whether all other clusters in a conversation know edits.
+    /// Whether all other clusters in a conversation support edits.
     pub(super) fn has_edits_everywhere(&self, id: ConversationId) -> bool {
         let has_edits = |link: &Link| link.features & KNOWS_EDITS != 0;
         if let Some(away) = self.remote_member(id) {
@@ -69,8 +68,8 @@ impl State {
         others.all(|number| self.links.get(&number).is_some_and(has_edits))
     }
 
-    /// Whether all clusters that share a room know the messages of this user by the same IDs: only
-    /// the owner's and the user's own do if the user is a guest.
+    /// Whether this user's messages have the same IDs in all clusters that share a room. A guest's
+    /// messages keep their IDs only in the owning cluster and in the guest's own.
     fn is_known_everywhere(&self, id: ConversationId, author: UserId) -> bool {
         let home = self.link_of(author).map(|link| link.number);
         let shared = self.rooms.get(&id).map_or(&[][..], |room| room.row.shared.as_slice());
@@ -91,7 +90,7 @@ impl State {
     }
 
     /// A body from a user of another cluster. If they may not change the other message in this way,
-    /// the change has no effect, and only its place is kept.
+    /// the change has no effect, but still takes up a seq.
     pub(super) fn imported_body(&self, sender: UserId, body: &Body) -> Body {
         let is_own = |message: MessageId| self.owner(message.device) == Some(sender);
         let is_allowed = match body.kind {

@@ -80,7 +80,7 @@ impl State {
         let known = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));
         let Some((user, device)) = known else { return };
         user.account.version = erase.version.saturating_add(1);
-        // Each command stands for one login of the device.
+        // Records the request's ID as the device's login ID.
         device.row.session.0 = erase.change.0;
         changes.users.insert(erase.user);
         changes.devices.insert(erase.device);

@@ -70,8 +70,8 @@ pub enum Event {
     Opened { conversation: ConversationId },
     /// A room was created or changed: its members must be told the new settings.
     RoomChanged { room: ConversationId },
-    /// A user's role in a room changed, or what they want to be told. The user must be told, and in
-    /// small rooms everybody.
+    /// A user's role or notification level in a room changed. Goes to that user, and in small rooms
+    /// to all members.
     RoleChanged { room: ConversationId, user: UserId },
     /// New messages in a conversation: all those of one entry, in order.
     Posted {

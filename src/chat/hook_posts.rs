@@ -1,5 +1,5 @@
-//! Posts of webhooks. Their senders count nothing and may call several servers at once, so apply
-//! numbers the messages and recognizes repeats by their keys.
+//! Posts of webhooks. Their senders have no send numbers and may call several servers at once, so
+//! apply numbers the messages and recognizes repeats by their keys.
 
 use super::changes::Changes;
 use super::command::HookPost;

@@ -169,7 +169,7 @@ impl State {
         let link = self.links.get_mut(&number).filter(|_| has_rooms).ok_or(Rejected)?;
         let position = link.imported.position + 1;
         let place = NewsPlace { began_ms: export.began_ms, position };
-        // Messages that are imported again bring old names back, so renames count again, too.
+        // Reimported messages restore old names, so renames are applied again, too.
         if place <= link.room_news && !matches!(export.news, RoomNews::Renamed { .. }) {
             // The import was restarted from the first export.
             return Ok(());
@@ -192,7 +192,7 @@ impl State {
             RoomNews::Written(run) => {
                 let result = self.post_written(changes, number, at_ms, room, run);
                 if result.is_err() {
-                    // Else it would wait there forever.
+                    // Without a refusal, the other cluster would wait for these messages forever.
                     self.refuse_written(changes, number, room, run, Refusal::RoomFull);
                 }
                 result

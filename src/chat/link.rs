@@ -14,11 +14,11 @@ pub type LinkNumber = u64;
 /// A hash of all exports up to a position, see [`chain`]; all zero before the first.
 pub type ChainHash = [u8; 32];
 
-/// Feature bit of a cluster: it knows rooms that clusters share.
+/// Feature bit: the cluster supports shared rooms.
 pub const KNOWS_ROOMS: u64 = 1;
-/// Feature bit of a cluster: it knows edits, deletions and reactions.
+/// Feature bit: the cluster supports edits, deletions and reactions.
 pub const KNOWS_EDITS: u64 = 4;
-/// Feature bit of a cluster: it knows that users are renamed and deleted.
+/// Feature bit: the cluster supports renamed and deleted users.
 pub const KNOWS_RENAMES: u64 = 16;
 
 /// Another cluster, and the progress of the exchange with it.
@@ -48,7 +48,7 @@ pub struct Link {
     /// Users, devices and conversations created here by its exports; at most
     /// [`crate::limits::LINK_ROWS`].
     pub rows: u64,
-    /// What the cluster knows, as it last said. Bits: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
+    /// The feature bits that the cluster last reported: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
     /// [`KNOWS_RENAMES`].
     pub features: u64,
     /// The last imported [`Export::Room`].
@@ -117,7 +117,7 @@ pub enum Export {
     Room(RoomExport),
     /// Messages of which some were deleted after they had been exported.
     Deleted {
-        /// With what is left of the deleted ones.
+        /// With tombstones in place of the deleted ones.
         messages: Messages,
         /// Chain hash up to this export, as it was before.
         hash: ChainHash,
@@ -127,7 +127,7 @@ pub enum Export {
 }
 
 impl Export {
-    /// What a cluster must know to understand it, see [`Link::features`].
+    /// The feature bits that a cluster needs to import it, see [`Link::features`].
     #[must_use]
     pub fn needs(&self) -> u64 {
         let for_changes =
@@ -155,8 +155,8 @@ impl Export {
     }
 }
 
-/// News of a room that two clusters share. The cluster that created the room owns it: only there
-/// messages get their order, and members their roles. The other one has a copy.
+/// An update of a room that two clusters share. The cluster that created the room owns it, and
+/// alone orders messages and assigns roles. The other one has a copy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomExport {
     /// When the exporting cluster's generation began, in milliseconds of UNIX time.
@@ -189,7 +189,7 @@ impl RoomExport {
 pub enum RoomNews {
     /// From the owner: the room's settings. The first ones create the copy.
     Settings(SharedSettings),
-    /// From the owner: messages and notes that stand in the room.
+    /// From the owner: messages and notes that were appended to the room.
     Posted {
         run: Run,
         /// Number of members after them.
@@ -202,9 +202,9 @@ pub enum RoomNews {
         /// The [`RoomNews::Moved`] that this answers; all zero: none.
         answers: ChangeId,
     },
-    /// From the owner: messages that may not stand in the room.
+    /// From the owner: messages that it has refused.
     Refused { device: DeviceId, first_number: u64, count: u64, refusal: Refusal },
-    /// To the owner: messages that shall stand in the room. Their seqs mean nothing.
+    /// To the owner: messages to append to the room. Their seqs are ignored.
     Written(Run),
     /// To the owner: a user joins or leaves.
     Moved {

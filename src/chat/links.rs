@@ -96,9 +96,9 @@ impl State {
         changes.link(to);
     }
 
-    /// Records what another cluster knows, as it says itself. Nothing is taken back, because a late
-    /// command may know less than an earlier one. A cluster that was restored with an older program
-    /// has a new ID, and [`Self::merge_links`] starts again with what it knows then.
+    /// Records the feature bits that another cluster reports. Bits are never cleared, because a
+    /// late command may carry fewer than an earlier one. A cluster that was restored with an older
+    /// version has a new ID, and [`Self::merge_links`] resets its features.
     pub(super) fn set_link_features(
         &mut self,
         changes: &mut Changes,

@@ -6,7 +6,7 @@ use super::event::Event;
 use super::ids::{ConversationId, UserId};
 use super::state::State;
 
-/// Most read times of one user. They are in the user's row, which each of them writes.
+/// Maximum number of read times per user. They are in the user's row, which each update rewrites.
 const READ_TIMES: usize = 256;
 
 /// A user's markers in a conversation.

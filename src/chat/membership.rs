@@ -1,5 +1,5 @@
-//! Who is in a room, and with which role. Joining, leaving, inviting, removing, banning and
-//! promoting all set a role.
+//! Room membership and roles. Joining, leaving, inviting, removing, banning and promoting all set a
+//! role.
 
 use super::changes::Changes;
 use super::event::Event;
@@ -39,7 +39,7 @@ impl State {
         if is_there && of_self {
             return Ok(());
         }
-        // Before the answer about others: only moderators may learn who is banned.
+        // Check permissions first, even for a no-op: only moderators may learn who is banned.
         check(room, author.user.map(|own| room.role(own)), of_self, before, role)?;
         if is_there {
             return Ok(());
@@ -97,7 +97,8 @@ impl State {
         }
     }
 
-    /// Whether a user has this role. All users of another cluster have none if no one has.
+    /// Whether a user has this role. `*@cluster` has no role only if no user of that cluster is in
+    /// the room or invited.
     pub(super) fn has_role(&self, room: &RoomState, user: UserId, role: RoomRole) -> bool {
         let link = self.link_of(user).filter(|_| user.number == 0 && role == RoomRole::None);
         let has_guests = |link: &Link| self.guests_of(room, link.number).next().is_some();
@@ -172,7 +173,7 @@ impl State {
         Ok(())
     }
 
-    /// Changes the role of somebody who does not join by it.
+    /// Changes a user's role, for all changes other than a join.
     pub(super) fn change_member(
         &mut self,
         changes: &mut Changes,

@@ -8,7 +8,7 @@ use crate::limits;
 /// Everybody in the room.
 const ALL: &str = "all";
 
-/// Who a text mentions.
+/// The mentions in a text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Mentions {
     /// `@all`. It counts only from those who may use it.

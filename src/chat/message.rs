@@ -5,7 +5,7 @@ use bytes::Bytes;
 
 /// Kind of a UTF-8 text body.
 pub const KIND_TEXT: u32 = 1;
-/// Kind of a [`super::note::Note`]: a change of a room, which stands in its history.
+/// Kind of a [`super::note::Note`]: a change of a room, recorded in its history.
 pub const KIND_NOTE: u32 = 2;
 /// Kind of an edit: the new text of another message.
 pub const KIND_EDIT: u32 = 3;
@@ -13,7 +13,7 @@ pub const KIND_EDIT: u32 = 3;
 pub const KIND_DELETION: u32 = 4;
 /// Kind of a reaction to another message: a short text, such as 👍.
 pub const KIND_REACTION: u32 = 5;
-/// Kind of what is left of a deleted message.
+/// Kind of the tombstone of a deleted message.
 pub const KIND_DELETED: u32 = 6;
 
 /// The data of deletions and of deleted messages, because no body is empty.
@@ -59,7 +59,7 @@ impl Body {
         Self { kind: KIND_REACTION, ..Self::reply(text, to) }
     }
 
-    /// Whether the body changes another message: an edit, a deletion, a reaction, or what is left
+    /// Whether the body changes another message: an edit, a deletion, a reaction, or the tombstone
     /// of one. Such a body never counts as unread.
     #[must_use]
     pub const fn is_change(&self) -> bool {
@@ -67,7 +67,7 @@ impl Body {
         kinds && self.refers_to.is_some()
     }
 
-    /// What is left once the body is deleted. A change still refers to its message, so that it does
+    /// The tombstone of this body. That of a change still refers to its message, so that it does
     /// not turn into a message itself.
     #[must_use]
     pub fn deleted(&self) -> Self {

@@ -1,5 +1,5 @@
-//! Notes: changes of a room that stand in its history, such as that somebody joined. A note is a
-//! body of kind [`KIND_NOTE`] with a text of a few words, such as `joined` or `role bob moderator`.
+//! Notes record changes of a room in its history, such as a join. A note is a body of kind
+//! [`KIND_NOTE`] with a text of a few words, such as `joined` or `role bob moderator`.
 
 use super::message::{Body, KIND_NOTE};
 use super::write::RoomRole;

@@ -1,4 +1,4 @@
-//! Tells linked clusters of renamed and deleted users, and follows what they tell.
+//! Exports renames and deletions of users to linked clusters, and imports theirs.
 
 use super::changes::Changes;
 use super::ids::{ConversationId, UserId};

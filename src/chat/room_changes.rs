@@ -1,4 +1,4 @@
-//! Creates rooms and changes their settings. Every change stands as a note in the room's history.
+//! Creates rooms and changes their settings. Every change adds a note to the room's history.
 
 use super::account::changed;
 use super::changes::Changes;
@@ -18,7 +18,7 @@ use crate::limits;
 /// seconds, when there are few newer ones.
 const NEWEST: usize = 256;
 
-/// Who changes a room, and by which command.
+/// The author of a room change, and the ID of the command.
 #[derive(Clone, Copy)]
 pub(super) struct Author {
     /// `None` for an administrator.
@@ -44,7 +44,7 @@ impl State {
         }
     }
 
-    /// Whether the state is as the change wanted it.
+    /// Whether the state already reflects the change.
     #[must_use]
     pub fn shows(&self, order: &ChangeRoom) -> bool {
         let user = match order.by {
@@ -161,7 +161,7 @@ impl State {
         Ok(())
     }
 
-    /// Who changes a room and when. Rows have this from [`ADMIN_FORMAT`] on.
+    /// The author and time of a room change. Rows have them from [`ADMIN_FORMAT`] on.
     fn stamp(&self, author: Author) -> Option<(UserId, u64)> {
         let user = author.user.unwrap_or(UserId { cluster: self.meta.cluster, number: 0 });
         (self.meta.format >= ADMIN_FORMAT).then_some((user, self.meta.last_at_ms))
@@ -348,7 +348,7 @@ fn set(row: &mut Room, setting: &RoomSetting) -> Note {
             switch("moderated", *on)
         }
         RoomSetting::SharedHistory(on) => {
-            // Earlier messages were written for the members of then.
+            // Earlier messages stay hidden: they were meant for the members at that time.
             row.shared_from = on.then_some(row.last_seq + 1);
             switch("shared-history", *on)
         }

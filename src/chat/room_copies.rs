@@ -1,5 +1,5 @@
-//! Copies of rooms that other clusters own. Local users read and join here. What they write gets
-//! its place from the owner, and comes back from there.
+//! Copies of rooms that other clusters own. Local users read and join here. Their messages are
+//! exported to the owner, which places them in the room's order and sends them back.
 
 use super::changes::Changes;
 use super::command::Send;
@@ -28,7 +28,7 @@ impl State {
         self.rooms.get(&id).is_some_and(|room| room.row.original.is_some())
     }
 
-    /// Takes over a room's settings. The first ones create the copy, and an empty name ends it.
+    /// Applies the owner's settings. The first ones create the copy, and an empty name ends it.
     pub(super) fn copy_settings(
         &mut self,
         changes: &mut Changes,
@@ -48,7 +48,7 @@ impl State {
         check_topic(&told.topic).map_err(|_| Rejected)?;
         let other = self.room_names.get(&name).copied().filter(|other| Some(*other) != known);
         if let Some(other) = other {
-            // The owner was restored to a state without that room, and has given its name again.
+            // The owner was restored to a state without that room, and has reused its name.
             self.end_copy(changes, other);
         }
         let id = match known {
@@ -171,7 +171,7 @@ impl State {
         let is_note = told.bodies.iter().all(|body| body.kind == KIND_NOTE);
         let is_own = !is_note && self.is_local(told.sender);
         if is_own && !self.take_unplaced(changes, id, told) {
-            // Nobody here wrote this, or it has its place: an owner that lost it got it again.
+            // Not written here, or already placed: an owner that lost it has reimported it.
             return Ok(());
         }
         let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq + 1;
@@ -199,7 +199,7 @@ impl State {
     }
 
     /// Whether messages keep the ID that they have in the owner's cluster. Those of its own users
-    /// do. Whether the IDs of a third cluster's users are right cannot be known here.
+    /// do. IDs from a third cluster cannot be verified here.
     fn keeps_id(
         &mut self,
         changes: &mut Changes,
@@ -248,8 +248,8 @@ impl State {
         if !is_taken(theirs.as_str()) {
             return format!("{name}@{theirs}");
         }
-        // Nobody may pass for a user of the cluster that has this name here. The longer name may
-        // have more characters than an alias can.
+        // Prevents impersonation of users of the cluster that has this alias here. The longer name
+        // may exceed the length limit of an alias.
         let longer = format!("{theirs}.{alias}");
         if is_taken(&longer) { told.sender.to_string() } else { format!("{name}@{longer}") }
     }
@@ -369,7 +369,7 @@ impl State {
         count
     }
 
-    /// Notes that local users' messages have their places. False if they were not waiting for them.
+    /// Records that the owner has placed local users' messages. False if they were not pending.
     fn take_unplaced(&mut self, changes: &mut Changes, id: ConversationId, told: &Run) -> bool {
         let known = self.devices.get_mut(&told.device);
         let known = known.filter(|known| known.row.user == told.sender && told.group == 0);
@@ -401,7 +401,7 @@ impl State {
 }
 
 impl Sent {
-    /// Adds messages that wait for their places. False if there are too many.
+    /// Adds messages that the owner has yet to place. False if there are too many.
     fn add_unplaced(&mut self, new: Unplaced) -> bool {
         if let Some(last) = self.unplaced.last_mut()
             && (last.room, last.refusal) == (new.room, None)
@@ -418,7 +418,7 @@ impl Sent {
         fits
     }
 
-    /// Takes out messages whose turn it is: the owner answers in the order in which they were sent.
+    /// Removes the next pending messages: the owner answers in the order in which they were sent.
     fn take_unplaced(
         &mut self,
         room: ConversationId,
@@ -455,15 +455,15 @@ impl Sent {
             {
                 last.count += count;
             }
-            // In front, where it does not part messages that follow each other.
+            // Inserted at the front, so that it does not separate consecutive messages.
             _ => self.unplaced.insert(0, new),
         }
         self.join_refused(limits::UNPLACED);
         true
     }
 
-    /// Joins the oldest refused stretches, while there are more than `most` stretches. Messages
-    /// between them have their places, and are found there first.
+    /// Merges the oldest refused ranges while there are more than `most` ranges. Messages between
+    /// them were placed, and lookups find them in the room first.
     fn join_refused(&mut self, most: usize) {
         while self.unplaced.len() > most {
             let refused = self.unplaced.iter().enumerate().filter(|(_, u)| u.refusal.is_some());
@@ -483,7 +483,7 @@ fn with_cluster(name: &str, alias: &str) -> String {
     if name.contains('@') { name.to_owned() } else { format!("{name}@{alias}") }
 }
 
-/// A body as it stands in the copy: notes name people and rooms as local users see them.
+/// A body as the copy stores it: notes name people and rooms as local users see them.
 fn note_from(alias: &str, body: &Body, format: u32) -> Body {
     let name = |name: String| with_cluster(&name, alias);
     let reason = Note::reason(body).unwrap_or_default();

@@ -90,8 +90,8 @@ impl RoomState {
         ((own.count() + of_all.count()) as u64).min(limits::ROOM_MENTIONS as u64)
     }
 
-    /// Notes about the room up to this seq. Too many if the row does not remember all later ones;
-    /// then there are many later messages, too.
+    /// Number of notes up to this seq. An overestimate if the row does not remember all later
+    /// notes, which happens only if there are many later messages, too.
     #[must_use]
     pub fn notes_upto(&self, seq: u64) -> u64 {
         let later = |notes: &[u64]| {

@@ -8,9 +8,9 @@ use unicode_normalization::char::{compose, decompose_compatible};
 
 /// Number of characters in the table: the Basic Multilingual Plane.
 const PLANE: u32 = 0x1_0000;
-/// Stands in the table for characters that are left out. Not a character itself.
+/// Table entry for characters that are dropped. Not a character itself.
 const NOTHING: char = '\u{10fffe}';
-/// Stands in the table for characters that become several ones. Not a character itself.
+/// Table entry for characters that expand to several. Not a character itself.
 const SEVERAL: char = '\u{10ffff}';
 
 /// The folded form of each character below [`PLANE`].
@@ -131,7 +131,7 @@ fn fold_char(c: char, out: &mut String) {
     }
 }
 
-/// Appends what a character consists of: base letters in lower case, without accents.
+/// Appends a character's decomposition: base letters in lower case, without accents.
 fn add_parts(out: &mut String, c: char) {
     decompose_compatible(c, |part| match part {
         _ if is_ignored(part) => {}

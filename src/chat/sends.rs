@@ -93,8 +93,8 @@ impl State {
         }
     }
 
-    /// Posts bodies under the next numbers of a device that has no session to count them. The
-    /// caller has checked that they may stand there.
+    /// Posts bodies under the next send numbers of a device that has no session to assign them. The
+    /// caller has checked the permissions.
     pub(super) fn post_as(
         &mut self,
         changes: &mut Changes,

@@ -1,5 +1,5 @@
-//! Rooms of this cluster that others have a copy of. What happens in such a room is exported to
-//! them. Their users join and write by exports, too, so the room has one order for everybody.
+//! Rooms of this cluster that others have a copy of. All messages and changes are exported to them.
+//! Their users join and write by exports, too, so the room has one order for everybody.
 
 use super::changes::Changes;
 use super::command::Target;
@@ -240,8 +240,8 @@ impl State {
         self.export_to(changes, number, Export::Room(RoomExport { began_ms, room, news }));
     }
 
-    /// Posts messages that a user of another cluster has written there. The answer is either the
-    /// messages in their places, or why they may not stand in the room.
+    /// Posts messages from a user of another cluster. Answers with the placed messages, or with a
+    /// refusal.
     pub(super) fn post_written(
         &mut self,
         changes: &mut Changes,
@@ -266,7 +266,7 @@ impl State {
         let fresh = Sent { device: told.device, ..Sent::default() };
         let sent = known.sent.entry(0).or_insert(fresh);
         if first <= sent.last_number {
-            // The other cluster has lost that these were answered.
+            // A repeat: the other cluster has lost the first answer.
             self.refuse_written(changes, number, id, told, Refusal::Overtaken);
             return Ok(());
         }
@@ -314,7 +314,7 @@ impl State {
         self.append_to_room(changes, run);
     }
 
-    /// Answers that messages may not stand in the room.
+    /// Exports a refusal of these messages.
     pub(super) fn refuse_written(
         &mut self,
         changes: &mut Changes,
@@ -328,7 +328,7 @@ impl State {
         self.export_news(changes, (number, id), news);
     }
 
-    /// Handles that a user of another cluster joins or leaves there, and answers with their role.
+    /// Handles a join or leave by a user of another cluster, and answers with their role.
     pub(super) fn move_member(
         &mut self,
         changes: &mut Changes,

@@ -18,13 +18,13 @@ pub const FORMAT: u32 = 5;
 /// Format of a new cluster. It stays 1, so that a log always gives the same state; the leader then
 /// raises the format.
 const FIRST_FORMAT: u32 = 1;
-/// The format from which on there are rooms, and times of the last message in conversations.
+/// The first format with rooms, and with the time of each conversation's last message.
 pub const ROOMS_FORMAT: u32 = 2;
-/// The format from which on messages can be edited, deleted and reacted to.
+/// The first format with edits, deletions and reactions.
 pub const EDITS_FORMAT: u32 = 3;
-/// The format from which on there are user administration, bots, tokens, hooks and retention.
+/// The first format with user administration, bots, tokens, hooks and retention.
 pub const ADMIN_FORMAT: u32 = 4;
-/// The format from which on servers may hold only a part of the history.
+/// The first format in which servers may hold only a part of the history.
 pub const SHARDS_FORMAT: u32 = 5;
 
 /// A device and its send progress.
@@ -75,7 +75,7 @@ pub struct State {
     pub(super) room_names: BTreeMap<RoomName, ConversationId>,
     /// Copies of rooms of other clusters, by the cluster and the room's ID there.
     pub(super) copies: BTreeMap<(LinkNumber, ConversationId), ConversationId>,
-    /// Rooms that new users are in at once.
+    /// Rooms that new users join automatically.
     pub(super) default_rooms: BTreeSet<ConversationId>,
     /// Number of rows of members in all rooms.
     pub(super) room_rows: usize,

@@ -9,7 +9,7 @@ use super::state::{Device, State};
 use super::write::{self, Token};
 use std::collections::BTreeMap;
 
-/// Longest label of a token: it stands in a column of a table.
+/// Longest label of a token: it must fit into a table column.
 pub const LABEL_BYTES: usize = 64;
 /// Most valid tokens of one user. Creating one costs no password check, so nothing else bounds them.
 pub const USER_TOKENS: usize = 256;

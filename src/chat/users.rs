@@ -80,7 +80,7 @@ impl State {
         }
     }
 
-    /// A linked cluster that takes names for permanent. It would drop the messages of a renamed
+    /// A linked cluster that does not support renames. It would drop the messages of a renamed
     /// user, and those of the next user with a name that became free.
     #[must_use]
     pub fn link_without_renames(&self) -> Option<&Link> {

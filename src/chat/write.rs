@@ -150,7 +150,7 @@ impl User {
         matches!(self.account.status, UserStatus::Active | UserStatus::Disabled)
     }
 
-    /// What is left of a user who has lost the name.
+    /// A row with a placeholder name, which keeps only the ID and the time of registration.
     pub(super) fn without_name(&self, status: UserStatus) -> Self {
         let name = UserName::placeholder(status, self.id.number);
         let account = Account { status, ..Account::default() };
@@ -224,7 +224,7 @@ pub struct Device {
     pub token: Option<Box<Token>>,
 }
 
-/// What a token for a bot, a webhook or an IRC client is for.
+/// The settings of a token for a bot, a webhook or an IRC client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Token {
     /// One line of at most [`super::tokens::LABEL_BYTES`].
@@ -335,7 +335,7 @@ pub struct Room {
     pub last_seq: u64,
     /// Log time of the last message, in milliseconds of UNIX time. Notes do not count.
     pub last_at_ms: u64,
-    /// Number of notes: joins, topics and other changes, which stand in the history but never count
+    /// Number of notes: joins, topics and other changes, which are in the history but never count
     /// as unread. Here and below, this includes edits, deletions and reactions.
     pub notes: u64,
     /// Seqs at which the last notes begin and end: in turn a note after a message, and a message
@@ -387,7 +387,7 @@ impl RoomRole {
     }
 }
 
-/// Which messages of a room a member wants to be told of.
+/// A member's notification level for a room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Notify {
     All,
@@ -443,7 +443,7 @@ pub struct Sent {
     pub last_number: u64,
     /// Refused numbers that the device has not confirmed yet, in order; at most `limits::REFUSALS`.
     pub refusals: Vec<(u64, Refusal)>,
-    /// Messages for rooms of other clusters that have no place there; at most `limits::UNPLACED`.
+    /// Messages that the cluster owning their room has not placed; at most `limits::UNPLACED`.
     pub unplaced: Vec<Unplaced>,
     pub space: DeviceSpace,
 }

@@ -55,8 +55,8 @@ pub(super) fn own_settings(args: &ConnectArgs) -> Result<ChatSettings, Vec<Confi
     ChatSettings::load(args.config.as_deref(), &environment.collect::<Vec<_>>())
 }
 
-/// The name from the command line, else from the settings, else the last one on this machine. Also
-/// the only one who has logged in here, by scripts alone.
+/// The name from the command line, else from the settings, else of the last chat on this machine.
+/// If only scripts have logged in here, the name of their user, provided there is just one.
 pub(super) fn user_name(
     args: &ConnectArgs,
     settings: &ChatSettings,

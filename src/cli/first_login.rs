@@ -93,7 +93,7 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
             refusal => return Err(ClientError::Refused(refusal).into()),
         }
         if password_command(args)?.is_some() {
-            // It would print the same again.
+            // No retry: the command would print the same password.
             let text = "wrong name or password: check password_command in your settings";
             return Err(Failure::text(Kind::Auth, text));
         }
@@ -102,7 +102,7 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
     Err(Failure::text(Kind::Auth, "wrong name or password"))
 }
 
-/// Explains the refusal of a name that the servers call taken though nobody has it.
+/// Rejects a reserved name with its own message: the servers would report it as taken.
 pub(super) fn check_reserved(name: &str) -> Result<(), Failure> {
     if UserName::fold(name).is_ok_and(|name| name.is_reserved()) {
         let text = format!("the name {name} is reserved: choose another one");

@@ -23,7 +23,7 @@ impl KeepOwner {
     pub(super) fn of_data(place: &DataLocation) -> Option<Self> {
         let DataLocation::Directory(dir) = place else { return None };
         let dir = std::path::absolute(dir).ok()?;
-        // Elsewhere the owner of a parent directory may be a stranger to the data.
+        // Elsewhere, a parent directory may belong to an unrelated user.
         let top = if dir.starts_with(STATE_DIR) { PathBuf::from(STATE_DIR) } else { dir };
         let top = top.canonicalize().ok()?;
         let found = fs::metadata(&top).ok()?;
@@ -31,7 +31,7 @@ impl KeepOwner {
         foreign.then(|| Self { top, uid: found.uid(), gid: found.gid() })
     }
 
-    /// Follows no link, with which the owner could have root give away any file.
+    /// Does not follow symbolic links: with one, the owner could make root chown any file.
     fn give(&self, parent: BorrowedFd<'_>, name: impl rustix::path::Arg) -> io::Result<()> {
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = match openat(parent, name, flags, Mode::empty()) {

@@ -123,7 +123,7 @@ impl Input {
         Ok(())
     }
 
-    /// `None` while the line of an object goes on.
+    /// `None` while the line of a JSON object is incomplete.
     fn request(&mut self, piece: Piece) -> Option<Result<Request, String>> {
         let is_first = std::mem::replace(&mut self.line, piece.line) != piece.line;
         let begins_object = self.json && is_first && piece.text.trim_start().starts_with('{');

@@ -22,8 +22,8 @@ use std::time::Duration;
 use tokio::io::AsyncRead;
 use tokio::time::timeout;
 
-/// How long to wait for further input after the time limit is over. What is in the pipe already
-/// arrives faster.
+/// How long to wait for further input after the time limit. Data that is already in the pipe
+/// arrives within this time.
 const ARRIVED: Duration = Duration::from_millis(100);
 /// How long to wait for earlier messages to the same recipient, which go first.
 const EARLIER: Duration = Duration::from_secs(10);
@@ -313,7 +313,7 @@ impl Sending {
                         id: id.to_string(),
                         note: None,
                         room: self.to.starts_with('#').then_some(&*self.to),
-                        // A room of another cluster gives places later.
+                        // In a room of another cluster, seqs are assigned later.
                         seq: if first_seq == 0 { 0 } else { first_seq + offset },
                         text: text_of(&message.body),
                         to: &self.to,

@@ -259,7 +259,7 @@ impl Printing {
     }
 }
 
-/// What was printed before the cluster was restored to an earlier state. Messages that survived
+/// The messages printed before the cluster was restored to an earlier state. Those that survived
 /// arrive again with the same sequence numbers, and are not printed twice.
 #[derive(Default)]
 struct Before {

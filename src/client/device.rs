@@ -41,7 +41,6 @@ const RECENT: &str = "recent";
 /// A device that this process holds.
 #[derive(Debug)]
 pub struct Device {
-    /// ID of the device.
     pub id: DeviceId,
     /// The cluster that the device belongs to, if any.
     pub cluster: Option<ClusterId>,
@@ -84,7 +83,6 @@ struct DeviceDirectory {
 /// A device of this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// Its directory.
     pub dir: PathBuf,
     /// Another process holds the device. Its token and messages are unknown then.
     pub held: bool,
@@ -99,7 +97,6 @@ pub struct Found {
 pub struct Known {
     /// ID of the cluster, in hexadecimal.
     pub cluster: String,
-    /// Its name.
     pub name: String,
     /// `host:port` of its servers.
     pub servers: Vec<String>,

@@ -31,9 +31,7 @@ const NEXT_ADDRESS: Duration = Duration::from_millis(250);
 /// Both directions of a connection.
 #[derive(Debug)]
 pub struct Conn {
-    /// Incoming frames.
     pub reader: Reader,
-    /// Outgoing frames.
     pub writer: Writer,
     /// Key that the server's cluster has proved; `None` on a connection without TLS.
     pub authority: Option<Fingerprint>,

@@ -505,7 +505,7 @@ async fn close(conn: &mut Conn) -> Result<(), ConnError> {
     Ok(())
 }
 
-/// What the server says about an accepted message.
+/// The state of an accepted message, as the server reports it.
 fn placed(unplaced: &UnplacedMessages, number: u64) -> Placed {
     let has = |run: &&OutcomeRun| {
         (run.first_number..run.first_number + u64::from(run.count)).contains(&number)

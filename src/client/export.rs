@@ -105,7 +105,7 @@ pub(crate) async fn export_to(
     let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
     let exported = export(client, order, &mut BufWriter::new(new)).await;
     if exported.is_err() {
-        // A part would look like the whole.
+        // A partial file could be mistaken for a complete one.
         drop(fs::remove_file(file));
     }
     exported
@@ -133,8 +133,7 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     Ok(Scope { id, visible_from: 1, other: Some(other) })
 }
 
-/// Seq of a message from which on all messages are read. The server knows which one was the last
-/// before a time.
+/// The seq at which reading starts. Found by a search for the last message before the start time.
 async fn first(client: &Client, order: &ExportOrder) -> Result<u64, ClientError> {
     if order.from_ms == 0 {
         return Ok(1);

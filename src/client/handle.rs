@@ -57,7 +57,7 @@ pub(super) struct ClientShared {
     marks: Mutex<BTreeMap<ConversationId, (u64, u64)>>,
     /// Positions at which messages continue, until the driver has taken them.
     places: Mutex<Option<StartPositions>>,
-    /// What the driver has not taken yet.
+    /// Presence changes that the driver has not taken yet.
     presence_wishes: Mutex<PresenceWishes>,
     /// Who is online and who is writing.
     pub presence: watch::Sender<Presence>,
@@ -165,7 +165,7 @@ impl ClientShared {
         std::mem::take(&mut *lock(&self.marks))
     }
 
-    /// Takes what the program wants to share and to know since the last call.
+    /// Takes the program's presence changes since the last call.
     pub(super) fn take_presence_wishes(&self) -> PresenceWishes {
         std::mem::take(&mut *lock(&self.presence_wishes))
     }

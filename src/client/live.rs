@@ -163,8 +163,8 @@ impl Session {
             self.log_places.on_ack(ack);
         }
         let acked = self.sends.acked();
-        // Refused after they were accepted, or told again. What still waits counts, too: it may be
-        // within a range of refused messages.
+        // Finds late refusals of accepted messages, and repeated outcomes. Includes messages that
+        // still wait, because they may lie within a range of refused ones.
         let is_late = |run: &&OutcomeRun| {
             run.first_number <= acked && !matches!(run.outcome, Outcome::Committed { .. })
         };

@@ -1,5 +1,5 @@
-//! Where the newest messages stand in the log, as far as the server tells. Programs for people show
-//! it on request.
+//! The log indices of the newest messages, as far as the server reports them. The chat shows them
+//! on request.
 
 use crate::chat::event::Outcome;
 use crate::chat::ids::ConversationId;
@@ -27,7 +27,7 @@ struct Placed {
     place: LogPlace,
 }
 
-/// The places, newest last. Cheap to clone.
+/// The log indices, newest last. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogPlaces(Arc<Mutex<VecDeque<Placed>>>);
 

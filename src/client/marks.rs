@@ -50,7 +50,7 @@ impl Marks {
         self.unsent.remove(&id);
     }
 
-    /// Sets how far the user has come, to be sent to the server.
+    /// Advances the user's markers, to be sent to the server.
     pub(super) fn want(&mut self, id: ConversationId, delivered: u64, read: u64) {
         let known = self.known.get(&id).copied().unwrap_or_default();
         let delivered = delivered.max(read);

@@ -109,7 +109,6 @@ pub struct Account {
 pub struct ClientConfig {
     /// How to find the cluster.
     pub finding: Finding,
-    /// Who logs in.
     pub account: Account,
     /// The program's state directory, which holds the devices of each user ([`device`]). `None`
     /// uses an in-memory device that ends with the process (benchmark, tests).
@@ -291,7 +290,6 @@ pub enum ClientError {
 /// A user found by [`Client::lookup`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundUser {
-    /// ID of the user.
     pub user: UserId,
     /// The user's name in its folded form.
     pub name: String,
@@ -304,9 +302,7 @@ pub struct FoundUser {
 pub struct Outgoing {
     /// Send number. Together with the device ID it identifies the message.
     pub number: u64,
-    /// The recipient.
     pub to: Target,
-    /// The content.
     pub body: Body,
 }
 
@@ -335,8 +331,8 @@ pub enum ClientEvent {
         id: MessageId,
         /// The conversation that contains the messages.
         conversation: ConversationId,
-        /// Sequence number of the first message in the conversation. 0 if this is a room of another
-        /// cluster: the messages get their places there, and then appear as `Messages`.
+        /// Sequence number of the first message in the conversation. 0 in a room of another
+        /// cluster: that cluster orders the messages, which then appear as `Messages`.
         first_seq: u64,
         /// Time of the commit, in milliseconds of UNIX time.
         at_ms: u64,

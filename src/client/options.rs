@@ -52,8 +52,8 @@ impl StartOptions {
         self
     }
 
-    /// What the user shares with others and wants to know of them, until
-    /// [`Client::set_presence`](super::Client::set_presence) changes it. By default neither.
+    /// The presence settings, until [`Client::set_presence`](super::Client::set_presence) changes
+    /// them. By default the client neither shares nor receives presence.
     #[must_use]
     pub const fn presence(mut self, settings: PresenceSettings) -> Self {
         self.presence = settings;

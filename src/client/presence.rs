@@ -24,7 +24,7 @@ pub struct Presence {
     pub writing: BTreeSet<(ConversationId, UserId)>,
 }
 
-/// What a user shares with others and wants to know of them. By default neither.
+/// Whether a user shares their presence, and receives that of others. By default neither.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PresenceSettings {
     /// Others may see that the user is online, and where they are writing.
@@ -33,7 +33,7 @@ pub struct PresenceSettings {
     pub others: bool,
 }
 
-/// What the program wants and the driver has not taken yet.
+/// Changes by the program that the driver has not taken yet.
 #[derive(Debug, Default)]
 pub(super) struct PresenceWishes {
     pub settings: Option<PresenceSettings>,
@@ -52,8 +52,8 @@ pub(super) struct PresenceTracker {
     is_news: bool,
     /// When the users in `known.writing` are no longer shown there.
     until: BTreeMap<(ConversationId, UserId), u64>,
-    /// Users whose message has come, and until when reports that they are writing are older than
-    /// it.
+    /// Users whose message has just arrived, and until when reports that they are writing are
+    /// ignored as stale.
     wrote: VecDeque<(u64, (ConversationId, UserId))>,
     /// To be reported: the user is writing here.
     writing: Option<ConversationId>,
@@ -83,7 +83,7 @@ impl PresenceTracker {
         self.known = Presence::default();
     }
 
-    /// What is to be sent to a server with these feature bits.
+    /// The messages that are due for a server with these feature bits.
     fn pump(&mut self, features: u64) -> Vec<ClientMsg> {
         let mut frames = Vec::new();
         if features & HAS_PRESENCE == 0 {
@@ -99,7 +99,7 @@ impl PresenceTracker {
     }
 
     fn on_news(&mut self, now: u64, news: PresenceNews) {
-        // The last news may come after the client has asked for no more.
+        // An update may still arrive after the client has unsubscribed.
         if !self.settings.others {
             return;
         }
@@ -156,7 +156,6 @@ impl PresenceTracker {
 }
 
 impl Session {
-    /// Sets what the user shares and wants to know.
     pub fn set_presence(&mut self, settings: PresenceSettings) {
         self.presence.settings = settings;
         if !settings.others {

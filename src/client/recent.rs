@@ -301,7 +301,7 @@ impl RecentState {
         if run.bodies.iter().any(|body| body.kind != KIND_NOTE && !body.is_change()) {
             chat.info.last_at_ms = chat.info.last_at_ms.max(run.at_ms);
         }
-        // The counts of a room are those up to its last message of then.
+        // A room keeps its `last_seq`, because its counts are valid only up to that seq.
         if chat.info.room.is_none() {
             chat.info.last_seq = chat.info.last_seq.max(run.last_seq());
         }
@@ -332,7 +332,7 @@ impl RecentState {
         self.bytes += size;
         if has_changes {
             let before: usize = chat.runs.iter().map(bytes).sum();
-            // The file must lose the texts, too.
+            // The deleted texts must be removed from the file, too.
             self.stale |= clear_deleted(chat);
             self.bytes = self.bytes + chat.runs.iter().map(bytes).sum::<usize>() - before;
         }

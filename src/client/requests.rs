@@ -98,12 +98,12 @@ pub enum Answer {
     IrcAccess(IrcAccess),
     Rooms {
         rooms: Vec<ConversationInfo>,
-        /// The list goes on.
+        /// More pages follow.
         more: bool,
     },
     Members {
         members: Vec<Member>,
-        /// The list goes on.
+        /// More pages follow.
         more: bool,
     },
     /// The change is committed.

@@ -1,4 +1,4 @@
-//! What to look for, as people type it: `disk "no space" from:bob in:#ops after:2h`.
+//! Parses search queries such as `disk "no space" from:bob in:#ops after:2h`.
 
 use crate::chat::search::Pattern;
 use crate::limits;
@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 /// The conditions that can be typed, without the colon.
 const KEYS: [&str; 4] = ["from", "in", "before", "after"];
 
-/// What to look for. Empty texts and zeros set no condition.
+/// Empty texts and zeros set no condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchQuery {
     /// The text contains all of them. They may be parts of words and may have spaces; case, accents
@@ -27,7 +27,7 @@ pub struct SearchQuery {
     pub limit: u32,
 }
 
-/// Why a text does not say what to look for.
+/// Why a text is not a valid query.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QueryError {
     #[error("type what to look for, such as: disk full from:bob in:#ops after:2h")]
@@ -36,17 +36,17 @@ pub enum QueryError {
     Author,
     #[error("in: wants a room such as #ops, or a name such as bob")]
     Place,
-    /// Which condition has no time.
+    /// The value of this condition is not a time.
     #[error("{0}: wants a date such as 2026-12-01, or 2h")]
     Time(&'static str),
-    /// Which condition is there twice.
+    /// This condition appears twice.
     #[error("{0}: can be given only once")]
     Twice(&'static str),
     #[error("after: must be earlier than before:")]
     Order,
     #[error("these are too many words, or too long ones")]
     Long,
-    /// A word of which nothing is left without accents.
+    /// A word that is empty once accents are removed.
     #[error("no text can contain {0}")]
     Nothing(String),
 }
@@ -114,7 +114,7 @@ impl SearchQuery {
     }
 }
 
-/// The parts of a query, and whether each stood in quotes. The last quote may be missing.
+/// The parts of a query, and whether each was quoted. The last quote may be missing.
 fn parts(text: &str) -> Vec<(bool, &str)> {
     let is_quote = |c: char| matches!(c, '"' | '“' | '”' | '„' | '＂');
     let mut parts = Vec::new();

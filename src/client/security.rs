@@ -44,7 +44,6 @@ impl Security {
 pub struct Pin {
     /// ID of the cluster, in hexadecimal.
     pub cluster: String,
-    /// Name of the cluster.
     pub name: String,
     /// Fingerprint of the cluster's certificate authority.
     pub key: Fingerprint,

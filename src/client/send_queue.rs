@@ -227,7 +227,7 @@ impl SendQueue {
     }
 
     /// Records that the cluster has accepted messages for a room of another one. They stay here
-    /// until they have their places there.
+    /// until that cluster has placed them.
     pub(super) fn accept(&mut self, first_number: u64, count: u64) {
         self.unsent.accept(first_number..first_number.saturating_add(count));
         self.changed();

@@ -28,7 +28,7 @@ const FRAME_BODIES: usize = 128 * 1024;
 pub(super) enum Settled {
     /// The messages are committed. Sender, origin and device are not filled in.
     Committed(Run),
-    /// The messages are accepted for a room of another cluster, which gives them their places.
+    /// The messages are accepted for a room of another cluster, which orders them.
     Accepted { first_number: u64, count: u64, conversation: ConversationId, at_ms: u64 },
     /// The message with this number was refused.
     Refused(u64, Refusal),

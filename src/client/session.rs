@@ -30,7 +30,6 @@ use std::collections::{BTreeMap, VecDeque};
 pub struct Identity {
     /// Name, password, and whether to register.
     pub account: Account,
-    /// ID of the device.
     pub device: DeviceId,
     /// The device's token, if it has one.
     pub token: Option<Bytes>,
@@ -94,7 +93,7 @@ pub struct Session {
     /// Set once live. The cluster cannot change after that.
     pub(super) was_live: bool,
     pub(super) sends: Sends,
-    /// What the server has told before `Ready` of messages for rooms of other clusters.
+    /// Outcomes of messages for rooms of other clusters, received before `Ready`.
     pub(super) unplaced: Vec<OutcomeRun>,
     /// Messages are waiting that have no send number yet.
     holds: bool,
@@ -200,7 +199,6 @@ impl Session {
         self.was_live
     }
 
-    /// The user's name.
     #[must_use]
     pub fn user_name(&self) -> &str {
         &self.identity.account.name

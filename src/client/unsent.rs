@@ -23,12 +23,12 @@ const REMEMBERED: u64 = 2 * limits::WINDOW_MESSAGES as u64;
 /// A file without waiting messages is rewritten if it is longer than this, in bytes.
 const EMPTIED: u64 = 256 * 1024;
 
-/// What became of a message that was accepted for a room of another cluster.
+/// The final outcome of a message that was accepted for a room of another cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Placed {
     /// Nothing new is known.
     Unknown,
-    /// It stands in the room.
+    /// It was appended to the room.
     There,
     /// It was refused there.
     Refused(Refusal),
@@ -42,7 +42,7 @@ pub(super) struct Unsent {
     messages: BTreeMap<u64, WaitingMessage>,
     /// IDs of the messages that no server has.
     held: BTreeSet<u64>,
-    /// Send numbers of the messages that wait for their places in rooms of other clusters, by ID.
+    /// Send numbers of the messages that other clusters have yet to place in their rooms, by ID.
     accepted: BTreeMap<u64, u64>,
     /// Bytes of all bodies.
     bytes: usize,
@@ -345,8 +345,8 @@ impl Unsent {
         states.into_iter().for_each(|(id, state)| self.set(id, state));
     }
 
-    /// Records what became of accepted messages, by their send numbers. Returns true if anything
-    /// did.
+    /// Records the outcomes of accepted messages, by their send numbers. Returns true if any is
+    /// new.
     pub(super) fn place(&mut self, result: impl Fn(u64) -> Placed) -> bool {
         let news = self.accepted.iter().map(|(id, number)| (*id, result(*number)));
         let news: Vec<_> = news.filter(|(_, placed)| *placed != Placed::Unknown).collect();
@@ -451,7 +451,7 @@ impl Unsent {
         self.away.clear();
         self.reconcile(done, last, true);
         for id in self.accepted.clone().into_keys() {
-            // Nobody can tell any more whether the messages have their places.
+            // It is no longer possible to tell whether the messages were placed.
             self.set(id, WaitingState::Failed(Refusal::UnknownDevice));
         }
         let sent: Vec<_> = std::mem::take(&mut self.numbers).into_iter().collect();

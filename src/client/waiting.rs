@@ -43,15 +43,13 @@ pub struct WaitingMessage {
     pub id: LocalId,
     /// The recipient, as given when the message was written.
     pub to: Recipient,
-    /// The content.
     pub body: Body,
     /// When the message was written, in milliseconds of UNIX time; 0 if unknown.
     pub written_ms: u64,
-    /// How far the message has come.
     pub state: WaitingState,
 }
 
-/// How far a message has come.
+/// The progress of a waiting message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WaitingState {
@@ -62,7 +60,7 @@ pub enum WaitingState {
         /// The send number, as in [`Outgoing`](super::Outgoing) and the events.
         number: u64,
     },
-    /// The cluster has the message, for a room of another cluster. It waits for its place there.
+    /// The cluster has the message, for a room of another cluster, which has not placed it yet.
     Accepted {
         /// The send number.
         number: u64,

@@ -53,7 +53,7 @@ pub struct LinkConnection {
     conn: Conn,
     /// What the other server said about itself.
     pub welcome: Welcome,
-    /// What the other cluster knows, see [`Link::features`]; 0 until this cluster is authenticated.
+    /// The other cluster's [`Link::features`]; 0 until this cluster is authenticated.
     pub features: u64,
     /// How long the last answer took.
     pub round_trip: Duration,
@@ -177,7 +177,7 @@ impl LinkConnection {
         Ok(answer)
     }
 
-    /// The connection itself, for what was agreed on by a request.
+    /// The underlying connection, for the use that a request has negotiated.
     #[must_use]
     pub fn into_conn(self) -> Conn {
         self.conn

@@ -87,7 +87,7 @@ impl ClusterDiscovery {
             let urgent = known.down.contains(&link.number);
             let is_well = !urgent
                 && !is_older(known, link, limits::ANNOUNCEMENT_REFRESH)
-                // Its other servers are requested before the known one is gone.
+                // Learn its other servers while the known one still answers.
                 && self.others.contains_key(&link.cluster);
             if is_well {
                 continue;

@@ -1,6 +1,5 @@
 //! Guests: devices of another cluster's users. Checks their credentials, and connects them with
-//! their own cluster, which decides everything else. What they send there is encrypted for that
-//! cluster.
+//! their own cluster, which decides everything else. Their traffic is encrypted for that cluster.
 
 use super::dial::{self, LinkConnection, LinkConnectionError};
 use super::link_statuses::LinkStatuses;

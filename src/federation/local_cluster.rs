@@ -19,7 +19,7 @@ pub struct LocalIdentity {
     pub generation: u64,
     /// This node's ID.
     pub node_id: u32,
-    /// What all nodes of this cluster know, see [`Link::features`].
+    /// The features that all nodes of this cluster support, see [`Link::features`].
     pub features: u64,
 }
 

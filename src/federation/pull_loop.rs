@@ -45,8 +45,8 @@ fn trusted(local: &dyn LocalCluster, cluster: ClusterId) -> Option<Link> {
     local.link(cluster).filter(Link::is_trusted)
 }
 
-/// One connection, until it ends; `Ok` if the cluster is no longer trusted, or has to be told what
-/// this one knows by now.
+/// Runs one connection until it ends. `Ok` if the other cluster is no longer trusted, or if this
+/// cluster's features have changed and need a new hello.
 async fn session(
     local: &dyn LocalCluster,
     statuses: &LinkStatuses,
@@ -66,7 +66,7 @@ async fn session(
         let answer = pull(&mut connection, &link).await?;
         if let LinkAnswer::Exports(exports) = &answer {
             if exports.items.iter().any(|item| item.needs() & !told != 0) {
-                // The servers that are not upgraded yet would stop at it.
+                // Servers that are not upgraded yet would stop at such an import.
                 let text = "it sends what this cluster does not know yet";
                 return Err(LinkConnectionError::Broken(text.to_owned()));
             }

@@ -43,8 +43,7 @@ pub(crate) enum SessionEnd {
     },
 }
 
-/// Reads and checks the other cluster's hello. Also returns what the cluster knows, see
-/// [`Link::features`].
+/// Reads and checks the other cluster's hello. Also returns its [`Link::features`].
 async fn hello(
     local: &dyn LocalCluster,
     reader: &mut Reader,
@@ -119,7 +118,7 @@ pub(crate) async fn run(
             return Ok(SessionEnd::Over);
         };
         let answer = match decode_ask(payload) {
-            // The other cluster connects again, and learns what this one knows by now.
+            // The other cluster reconnects, and learns this one's new features.
             Ok(LinkAsk::Pull(_)) if told != own_features() => return Ok(SessionEnd::Over),
             Ok(LinkAsk::Pull(pull)) => {
                 learn(local, &link, features);
@@ -145,11 +144,11 @@ pub(crate) async fn run(
     }
 }
 
-/// Records what the other cluster says that it knows. Nothing is taken back, because a server that
-/// has just started may not know yet what its cluster knows. Repeated with the next pull if the
-/// proposal is lost.
+/// Records the features that the other cluster reports. Bits are never cleared, because a server
+/// that has just started may not know its cluster's features yet. Repeated with the next pull if
+/// the proposal is lost.
 pub(super) fn learn(local: &dyn LocalCluster, link: &Link, features: u64) {
-    // Servers that have features know this command, too.
+    // If this cluster has any feature, all its servers support `SetLinkFeatures`.
     let has_features = local.identity().is_some_and(|own| own.features != 0);
     if has_features && features & !link.features != 0 {
         let (cluster, features) = (link.cluster, link.features | features);
@@ -236,8 +235,8 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
     }
 }
 
-/// Leaves out what a cluster with these features does not know, and all that follows. Such exports
-/// exist only if the cluster knew them before: it was restored with an older version.
+/// Cuts the exports off at the first one that a cluster with these features does not support. Such
+/// exports exist only if it supported them before: it was restored with an older version.
 fn only_known(answer: LinkAnswer, features: u64) -> LinkAnswer {
     let LinkAnswer::Exports(mut exports) = answer else { return answer };
     let is_known = |item: &&Export| item.needs() & !features == 0;

@@ -1,5 +1,5 @@
-//! The webhooks of Alertmanager and Grafana. What all alerts of a group share is said once; then
-//! each alert has a line with what sets it apart.
+//! The webhooks of Alertmanager and Grafana. Fields that all alerts of a group share are shown
+//! once; then each alert has a line with its own fields.
 
 use super::{Key, field, hash, items, join, scalar};
 use jiff::Timestamp;

@@ -13,7 +13,7 @@ mod tests;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// What a request says.
+/// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Post {
     /// At least one. Each fits into a message, and all fit into one log entry.

@@ -1,6 +1,6 @@
-//! Tells a text that is said again from a copy. Of "down", "up", "down", the third must show
-//! although it repeats the first. So each server counts how often a text has come back to it after
-//! another one. Servers that get the same requests count alike, and the count is a part of the key.
+//! Distinguishes a recurring text from a duplicate request. Of "down", "up", "down", the third must
+//! show although it repeats the first. So each server counts how often a text has recurred after
+//! another one. Servers that get the same requests count alike, and the count is part of the key.
 
 use crate::chat::ids::DeviceId;
 use std::collections::VecDeque;

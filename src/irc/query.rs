@@ -1,4 +1,4 @@
-//! What the translator needs from the stored history.
+//! The translator's queries for stored history.
 
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};

@@ -136,7 +136,7 @@ impl Screen {
     pub(crate) fn set_title(&mut self, title: &str) {
         title.clone_into(&mut self.title);
         if self.lent {
-            // Taking the terminal back sets it.
+            // The title is set when the terminal is taken back.
             return;
         }
         if title.is_empty() {

@@ -70,7 +70,7 @@ impl IrcReport {
 }
 
 pub(crate) async fn run(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<IrcReport> {
-    // First, or the clients would fit into memory that the stream has left free.
+    // Measured first, or the clients would reuse memory that the stream has freed.
     let bytes_per_client = idle(plan, irc).await?;
     let figures = through_gateway(plan, irc).await?;
     let other = match &irc.other {

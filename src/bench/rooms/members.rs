@@ -1,5 +1,5 @@
-//! Registers the members of a room. Each costs a server a password hash, so those who are connected
-//! in one round serve in the next one, too.
+//! Registers the members of a room. Each costs a server a password hash, so the connected members
+//! of one round are reused in the next.
 
 use crate::bench::Plan;
 use crate::bench::clients::{AT_ONCE, BenchClient, account, log_in, log_in_all};
@@ -81,8 +81,8 @@ async fn add_absent(plan: &Plan, room: &str, accounts: Vec<Account>) -> anyhow::
     Ok(())
 }
 
-/// Lets everybody join at once. All members are told of each who joins, so the sender's first message
-/// shows that they have received that.
+/// Lets all members join at once. Each join sends a note to all members, so the sender's first
+/// message serves as a barrier: it arrives after these notes.
 async fn join(
     plan: &Plan,
     room: &str,

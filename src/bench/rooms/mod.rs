@@ -1,5 +1,5 @@
-//! The job in a room: how fast its connected members get a stream of messages, and how soon they get
-//! each message at a fixed rate. Cost that grows with the other members shows here.
+//! The room benchmark: how fast connected members get a stream of messages, and how soon they get
+//! each message at a fixed rate. Reveals costs that grow with the number of offline members.
 
 mod members;
 
@@ -96,7 +96,6 @@ fn all_verdicts(measurements: &[Report]) -> Option<Verdict> {
 }
 
 impl RoomsReport {
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let each: Vec<String> = self.measurements.iter().map(Report::text).collect();

@@ -8,7 +8,7 @@ pub use slots::{RANGE_MESSAGES, SLOTS, Slot, Slots, range_of, ranges, slot_of};
 use super::changes::Changes;
 use super::state::{SHARDS_FORMAT, State};
 
-/// The row that places the history.
+/// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShardMap {
     /// Number of plans. A command that was made for an earlier one has no effect.
@@ -188,7 +188,7 @@ impl State {
     pub(super) fn change_shards(&mut self, changes: &mut Changes, command: &ShardCommand) {
         if self.meta.format >= SHARDS_FORMAT {
             self.shards.apply(command);
-            // The counts were made without the messages that are back.
+            // The counts do not include the restored messages.
             self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });
             changes.shards = self.shards.version > 0;
         }

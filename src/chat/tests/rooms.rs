@@ -89,7 +89,7 @@ impl World {
         applied.events
     }
 
-    /// Reads new messages as a person does, and checks that their sender might write.
+    /// Adds new messages to the model, and checks that their sender was allowed to write.
     fn read(&mut self, before: &State, run: &Run) {
         let id = run.conversation;
         let room = self.state.room(id).unwrap();
@@ -154,7 +154,7 @@ impl World {
         assert_eq!(room.mentions(member), mentions.min(limits::ROOM_MENTIONS) as u64);
     }
 
-    /// Checks that somebody might join, and sees nothing that was written for others.
+    /// Checks that a user was allowed to join, and sees no earlier messages unless they are shared.
     fn check_joining(
         &self,
         room: &RoomState,

@@ -78,7 +78,7 @@ fn log_in(state: &mut State, number: u8) -> Result<(), Refusal> {
     }
 }
 
-/// Returns whether the post stands in the room.
+/// Returns whether the post was appended to the room.
 fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refusal> {
     let (device, token_hash, bodies) = (device(BOT), [BOT; 32], vec![Body::text("disk full")]);
     let post = HookPost { device, token_hash, id, subject, key, window_ms: WINDOW_MS, bodies };

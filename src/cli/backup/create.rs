@@ -68,7 +68,7 @@ async fn confirm(server: &Endpoint) -> Outcome {
     let why = match http::ask(server, "/v1/backup", Some(&serde_json::json!({}))).await {
         Ok(answer) if answer["result"] == "done" => return Ok(End::Done),
         Ok(answer) => answer["text"].to_string(),
-        // A server of 0.1.0.
+        // Version 0.1.0 does not support this request.
         Err(http::Error::Refused(_)) => return Ok(End::Done),
         Err(why) => why.to_string(),
     };

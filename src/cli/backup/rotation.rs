@@ -8,9 +8,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Sorts by time, and has no character that a file system or a shell minds.
+/// Sorts by time, and is safe in file names and shells.
 const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
-/// The name from which that of a temporary file is made, before the cluster is known.
+/// The base of a temporary file's name while the cluster is unknown.
 pub(super) const UNNAMED: &str = ".rustchat-backup";
 /// A temporary file that was not written for this long belongs to a process that was killed.
 const ABANDONED: Duration = Duration::from_secs(12 * 3600);

@@ -137,7 +137,7 @@ async fn show_secret(
     }
 }
 
-/// The document of a request that succeeded, or the answer that there is instead.
+/// The document of a successful request, or else the server's reply.
 async fn done(admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, AdminReply> {
     let document = fetch(PATH, admin, wanted).await?;
     if document["result"] == "done" { Ok(document) } else { Err(read(&document)) }

@@ -97,7 +97,7 @@ impl OperatorLogin {
         };
         known.password = Some(password.clone());
         let mut connection = self.log_in(address, known.key, prepared(&password)).await;
-        // Version 0.1.0 has set passwords as they were typed.
+        // Version 0.1.0 hashed passwords without normalizing them.
         if matches!(connection, Err(LoginError::Refused(Refusal::BadCredentials, _)))
             && prepared(&password) != password
         {

@@ -42,7 +42,7 @@ use std::time::{Duration, Instant};
 
 /// How often `drain --wait` checks the server.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// A command that waits for a move outlasts an election of this length.
+/// Longest interruption, such as an election, that a command tolerates while history moves.
 const MOVE_INTERRUPTION: Duration = Duration::from_secs(30);
 /// Timeout for the answer of one server.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);

@@ -80,7 +80,7 @@ async fn archive(admin: &AdminArgs, room: &RoomName, on: bool) -> Outcome {
     report(post_order(PATH, admin, &wanted).await?)
 }
 
-/// Collects the entries of all pages of a list, or returns the answer that there is instead.
+/// Collects the entries of all pages of a list, or returns the first reply that is not a page.
 pub(super) async fn pages(
     admin: &AdminArgs,
     path: &str,

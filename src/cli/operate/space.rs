@@ -121,7 +121,7 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
             report(post_order(RETENTION, admin, &wanted).await?)
         }
         Some(RetentionCommand::Scrub { admin }) => {
-            // It reads as much as a backup does.
+            // A scrub reads as much as a backup, so it gets the same time limit.
             let done = fetch_within(SCRUB, admin, Some(&json!({})), limits::BACKUP_TIME).await;
             report(done.map_or_else(|failed| failed, |document| read(&document)))
         }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 pub(crate) async fn verify(args: &VerifyArgs) -> Outcome {
-    // It reads as much as a backup does.
+    // Verification reads as much as a backup, so it gets the same time limit.
     let asked =
         fetch_within("/v1/verify", &args.admin, Some(&json!({})), limits::BACKUP_TIME).await;
     let document = match asked {

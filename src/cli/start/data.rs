@@ -30,7 +30,7 @@ pub(crate) struct Data {
     pub cluster: Option<ClusterId>,
 }
 
-/// What a server without data bases its decision on.
+/// The facts from which a server without data decides whether to initialize a cluster.
 #[derive(Clone, Debug, Default)]
 struct FoundingFacts {
     data: PathBuf,

@@ -59,7 +59,7 @@ pub struct SupportBundleArgs {
 #[derive(Default)]
 struct Bundle {
     files: Files,
-    /// What could not be collected, and why.
+    /// Items that could not be collected, with the reasons.
     missing: Vec<String>,
 }
 

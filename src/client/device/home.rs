@@ -30,9 +30,7 @@ pub(super) struct ClusterBinding {
 /// A cluster for which the user has a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Used {
-    /// ID of the cluster.
     pub cluster: ClusterId,
-    /// Name of the cluster.
     pub name: String,
     /// `host:port` of its servers.
     pub servers: Vec<String>,
@@ -115,7 +113,7 @@ impl<'a> ClusterChoice<'a> {
 }
 
 impl ClusterBinding {
-    /// Updates the tie for a device that joins `cluster`. `before` is its previous cluster.
+    /// Updates the binding of a device that joins `cluster`. `before` is its previous cluster.
     pub(super) fn to(
         mut self,
         cluster: ClusterId,

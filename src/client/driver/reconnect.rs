@@ -16,7 +16,7 @@ impl Driver {
             ClientEvent::Cluster(state) => Some(*state),
             _ => None,
         };
-        // A message for a room of another cluster comes back once it has its place there.
+        // A message for a room of another cluster comes back once that cluster has placed it.
         if let ClientEvent::Messages(run) = &event
             && run.group == 0
             && run.device == self.session.device()

@@ -13,7 +13,7 @@ impl Client {
         self.shared.presence.subscribe()
     }
 
-    /// Changes what the user shares and wants to know, on this and later connections.
+    /// Changes the presence settings, on this and later connections.
     pub fn set_presence(&self, settings: PresenceSettings) {
         lock(&self.shared.presence_wishes).settings = Some(settings);
         self.shared.wake.notify_one();

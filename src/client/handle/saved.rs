@@ -53,8 +53,8 @@ impl Client {
     }
 }
 
-/// Servers that have applied an entry have it on disk. A message without a known entry is in one up
-/// to `applied`: the own server has sent it.
+/// Servers that have applied an entry have it on disk. If a message's entry is unknown, its index
+/// is at most `applied`, because the client's server has delivered it.
 fn saved(place: Option<LogPlace>, applied: u64, statuses: &[&Status]) -> Saved {
     let (index, at_most) = place.map(|place| (place.index, place.at_most)).unzip();
     let needed = index.unwrap_or(applied);

@@ -22,7 +22,7 @@ pub enum Output {
     /// The cluster has accepted messages for a room of another one: the first send number, and how
     /// many.
     Accepted(u64, u64),
-    /// What became of accepted messages.
+    /// The final outcomes of accepted messages.
     Unplaced(UnplacedMessages),
     /// Logged in. The server knows the device's messages up to this send number.
     Settle(u64),
@@ -75,18 +75,16 @@ pub enum Output {
 /// Messages for rooms of other clusters, as the server describes them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnplacedMessages {
-    /// Those that have no place yet, and those that were refused.
+    /// Messages that are not placed yet, and refused ones.
     pub outcomes: Vec<OutcomeRun>,
-    /// All others have their places.
+    /// All messages that are not listed were placed.
     pub is_complete: bool,
 }
 
 /// A cluster, as its servers describe it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Known {
-    /// ID of the cluster.
     pub cluster: ClusterId,
-    /// Name of the cluster.
     pub name: String,
     /// Its current generation.
     pub generation: u64,

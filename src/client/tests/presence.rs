@@ -77,7 +77,7 @@ fn news_add_up_until_the_connection_is_lost() {
     }
     session.on_lost();
     assert_eq!(session.take_presence(), Some(Presence::default()));
-    // What was on its way when the user turned it off.
+    // An update that was in flight when the user turned presence off is ignored.
     let (mut session, ..) = live(HAS_PRESENCE, BOTH);
     session.set_presence(PresenceSettings::default());
     session.on_msg(5, ServerMsg::Presence(news(true)));

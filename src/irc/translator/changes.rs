@@ -62,7 +62,7 @@ impl Translator {
         self.then(Step::Change(RoomRequest { channel: channel.to_owned(), change }));
     }
 
-    /// Whether the current command has changed a room, so that news of it are its answer.
+    /// Whether the current command has changed a room, so that the room's update is its reply.
     pub(super) fn is_changing(&self) -> bool {
         let next = self.steps.as_ref().map(|steps| steps.front());
         next.is_some_and(|step| matches!(step, None | Some(Step::Settle | Step::Change(_))))

@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// What the translator may look at.
+/// The server state that the translator may read.
 #[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     pub state: &'a State,
@@ -84,7 +84,7 @@ pub(crate) struct Translator {
     login: Option<Box<login::Login>>,
     user: UserId,
     device: DeviceId,
-    /// What is left to do for the current command; `None` between commands.
+    /// The remaining steps of the current command; `None` between commands.
     steps: Option<VecDeque<steps::Step>>,
     waiting: Option<steps::Waiting>,
     news: VecDeque<news::News>,
@@ -133,7 +133,7 @@ impl Translator {
         !self.input.has_line() && !self.input_ended && !self.closed
     }
 
-    /// Handles bytes from the client. None mean that it has closed the connection.
+    /// Handles bytes from the client. Empty input means that it has closed the connection.
     pub(crate) fn on_bytes(&mut self, bytes: &[u8]) {
         self.input_ended |= bytes.is_empty();
         self.input.feed(bytes);

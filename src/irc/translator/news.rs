@@ -1,4 +1,4 @@
-//! The queue of what the client is to be told.
+//! The queue of updates for the client.
 
 use super::channels::RoomListing;
 use super::users::WhoListing;
@@ -117,7 +117,7 @@ impl Translator {
     fn tell_messages(&mut self, view: View<'_>, run: &Run, told: &mut usize) -> bool {
         let conversation = run.conversation;
         let Some(envelope) = self.envelope(view.state, run) else { return true };
-        // The client knows the room as it was then. Earlier notes would undo that.
+        // The client has the room's state as of this seq. Earlier notes would revert it.
         let known = self.shown(conversation).map_or(0, |(_, seq)| seq);
         let mut lines = Vec::new();
         for body in run.bodies.iter().skip(*told) {
@@ -143,7 +143,7 @@ impl Translator {
         true
     }
 
-    /// Whether a note says that the user came or went. [`News::Room`] tells that, once.
+    /// Whether a note says that the user joined or left. [`News::Room`] reports that, once.
     fn is_own_membership(&self, run: &Run, body: &Body) -> bool {
         match Note::of(body) {
             Some(Note::Joined | Note::Left) => run.sender == self.user,

@@ -71,7 +71,7 @@ impl Translator {
         let Some(steps) = &mut self.steps else { return self.begin_command(view.now) };
         match steps.front() {
             Some(Step::Post(_)) if self.sends.is_full() => return false,
-            // What a client sent before it left is still submitted.
+            // Messages that a client sent before it quit are still submitted.
             Some(Step::Quit) if !self.sends.is_empty() => return false,
             _ => {}
         }

@@ -30,7 +30,7 @@ pub(super) struct WhoListing {
 
 impl Translator {
     pub(super) fn set_visible(&mut self, visible: bool) {
-        // Of the news about others, IRC shows only who is writing, and that needs tags.
+        // Of the presence updates, IRC shows only who is writing, and that needs tags.
         self.send(ClientMsg::SetPresence { visible, others: self.caps.has(Cap::Tags) });
     }
 

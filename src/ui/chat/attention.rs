@@ -1,5 +1,5 @@
-//! What the user wants to be told of on this machine: conversations that are muted, for a while or
-//! for good, and messages that are to count as unread again.
+//! Notification state on this machine: conversations that are muted, temporarily or permanently,
+//! and messages that are marked as unread.
 
 use super::keys;
 use super::model::{Chat, Model};
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// How long `/mute` lasts if no time is given, in milliseconds.
 const MUTED_MS: u64 = 3_600_000;
-/// The end of a conversation that is muted for good.
+/// The expiry time of a permanent mute.
 const FOR_GOOD: u64 = u64::MAX;
 
 /// Messages that count as unread again. The servers' markers only rise, so only this machine knows
@@ -54,7 +54,7 @@ fn set_muted(model: &mut Model, until_ms: u64, what: &str) -> Result<(), String>
     Ok(())
 }
 
-/// Ends what was muted for a while. What was unread again counts as read once it was seen.
+/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it.
 pub(super) fn expire(model: &mut Model) {
     let now_ms = model.now_ms;
     let is_over = |chat: &&mut Chat| (1..=now_ms).contains(&chat.muted_until_ms);

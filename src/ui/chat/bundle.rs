@@ -13,7 +13,7 @@ const HEADER: usize = 64;
 const PART: usize = limits::BODY_BYTES - HEADER;
 /// Parts of the longest text that fits into the input, and some more.
 const PARTS: u64 = 16;
-/// Messages of others that may stand between two parts.
+/// Maximum number of other messages between two parts.
 const BETWEEN: usize = 32;
 
 /// Splits a text into messages. Without their first lines, they are the text again.

@@ -4,12 +4,12 @@ use super::model::Model;
 use crate::ui::keymap::Action;
 use crossterm::event::{KeyCode, KeyEvent};
 
-/// A word that fits.
+/// A completion candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Word {
-    /// What is inserted.
+    /// The text to insert.
     pub text: String,
-    /// What the list shows.
+    /// The label in the list.
     pub shown: String,
 }
 

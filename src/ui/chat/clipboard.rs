@@ -12,7 +12,7 @@ pub(super) fn clean(text: &str) -> String {
     kept.filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect()
 }
 
-/// What makes a terminal copy the text (OSC 52). tmux takes the plain command if its
+/// The escape sequence that copies the text (OSC 52). tmux takes the plain command if its
 /// `set-clipboard` is `on`, and passes on the wrapped one if `allow-passthrough` is `on`.
 #[must_use]
 pub(super) fn command(text: &str, in_tmux: bool) -> String {

@@ -22,7 +22,7 @@ pub(super) struct Command {
     pub name: &'static str,
     /// The arguments, as the help shows them.
     pub takes: &'static str,
-    /// What the first arguments are.
+    /// The kinds of the first arguments, for completion.
     pub args: &'static [Arg],
     pub help: &'static str,
     run: Run,

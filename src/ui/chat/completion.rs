@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// The newest messages whose senders come first when a name is completed.
 const RECENT: usize = 200;
 
-/// What an argument of a command is.
+/// The kind of a command's argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Arg {
     /// Anybody, or a conversation.
@@ -86,7 +86,7 @@ fn last_word(text: &str) -> (usize, &str) {
     }
 }
 
-/// What the word at `start` is, if it is an argument of a command.
+/// The kind of the word at `start`, if it is an argument of a command.
 fn argument(text: &str, start: usize) -> Option<Arg> {
     let mut before = text.get(..start)?.trim_end_matches('@').split_whitespace();
     let name = before.next()?.strip_prefix('/')?;
@@ -135,8 +135,8 @@ fn everybody(model: &Model) -> Vec<String> {
     model.chats.iter().flat_map(people).chain(titles).collect()
 }
 
-/// Completes the last word as far as the known ones that fit agree. If they differ, the user may
-/// choose.
+/// Completes the last word to the common prefix of its candidates. If there are several, the user
+/// may choose.
 fn finish(model: &mut Model, known: &[String]) {
     let text = model.editor().text();
     let (start, word) = last_word(text);

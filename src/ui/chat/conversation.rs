@@ -37,7 +37,7 @@ pub(crate) struct Message {
     pub content: Content,
 }
 
-/// What a message says. All of it is untrusted: make it printable before it is shown.
+/// The content of a message. All of it is untrusted: make it printable before it is shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
     Text(Box<str>),
@@ -47,7 +47,7 @@ pub(crate) enum Content {
     Note(Option<Note>),
     /// A message that was deleted before it was loaded.
     Deleted,
-    /// A change of another message, which shows it.
+    /// A change of another message, displayed with that message.
     Change(Change),
 }
 
@@ -74,7 +74,7 @@ impl Message {
         Some(self.sender) != me && !self.is_quiet()
     }
 
-    /// The message with which it is shown.
+    /// The ID under which it is displayed: its target's for a change, else its own.
     fn place(&self) -> MessageId {
         self.about.filter(|_| self.is_change()).unwrap_or(self.id)
     }
@@ -237,10 +237,10 @@ pub(crate) struct Chat {
     pub fetch_after_ms: u64,
     /// Consecutive page requests that failed.
     pub fetch_failures: u32,
-    /// The user wants to be told nothing until then. Unix time in milliseconds; 0 if not muted.
+    /// Unix time in milliseconds; 0 if not muted.
     pub muted_until_ms: u64,
     pub unread_again: UnreadAgain,
-    /// Messages of which the user was told, and the last sequence number at that time.
+    /// Number of messages that the user was notified of, and the last sequence number at that time.
     pub told: (u64, u64),
     /// When own messages were written that were committed later, by sequence number.
     pub written: BTreeMap<u64, u64>,
@@ -316,7 +316,7 @@ impl Chat {
         above.saturating_add(self.unread_again.count)
     }
 
-    /// Unread messages of which the user wants to be told.
+    /// Unread messages that match the user's notification settings.
     #[must_use]
     pub(crate) fn alerts(&self) -> u64 {
         match self.room.as_ref().map(|room| room.info.notify) {
@@ -354,7 +354,6 @@ impl Chat {
         self.room.as_ref().map(|room| room.info.role)
     }
 
-    /// Whether the user wants to be told nothing of it.
     #[must_use]
     pub(crate) fn is_muted(&self) -> bool {
         let is_quiet = self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Nothing);
@@ -385,7 +384,7 @@ impl Chat {
         self.last_seq == 0 && self.pending.is_empty()
     }
 
-    /// What is saved for the next start.
+    /// The state to save for the next start.
     #[must_use]
     pub(crate) fn kept(&self) -> Kept {
         let (draft, answers) = self.draft();

@@ -45,7 +45,7 @@ pub(super) trait Surface {
     /// Draws everything again.
     fn redraw(&mut self);
 
-    /// Carries out a change. Returns what follows from it.
+    /// Carries out a change. Returns any resulting message.
     fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg>;
 }
 

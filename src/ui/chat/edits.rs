@@ -1,5 +1,5 @@
-//! Edits, deletions, reactions and answers. An edit has a place of its own in the conversation, but
-//! is shown with the message that it changes.
+//! Edits, deletions, reactions and answers. An edit has its own sequence number, but is shown with
+//! the message that it changes.
 
 use super::lines::MarkedLine;
 use super::model::{Chat, Content, Message};
@@ -8,10 +8,10 @@ use crate::chat::ids::{MessageId, UserId};
 use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use std::collections::BTreeMap;
 
-/// Stands in the place of a deleted message.
+/// Shown instead of a deleted message.
 const DELETED: &str = "(deleted)";
 
-/// What becomes of another message.
+/// A change of another message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     /// Its new text.
@@ -85,7 +85,7 @@ impl Chat {
         }
     }
 
-    /// What others have done to a message, such as `edited` and `[👍 2]`.
+    /// The markers after a message, such as `edited` and `[👍 2]`.
     #[must_use]
     pub(super) fn signs(&self, message: &Message) -> Vec<String> {
         if self.is_deleted(message) {
@@ -110,7 +110,7 @@ impl Chat {
         let words = |(text, mut by): (&str, Vec<UserId>)| {
             by.sort_unstable();
             by.dedup();
-            // Nothing in it may look as if it stood behind the reactions.
+            // A reaction must not be able to fake the end of the bracketed list.
             let text = text.replace(['[', ']'], "");
             if by.len() < 2 { text } else { format!("{text} {}", by.len()) }
         };

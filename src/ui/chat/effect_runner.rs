@@ -235,7 +235,7 @@ async fn write_all(
     }
 }
 
-/// What was typed. A deletion has no text.
+/// The typed texts. A deletion has none.
 fn texts(bodies: &[Body]) -> Vec<String> {
     let typed = bodies.iter().filter(|body| body.kind != KIND_DELETION);
     typed.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()

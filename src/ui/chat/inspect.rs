@@ -1,5 +1,5 @@
-//! What is known about a message: its ID, its place in the conversation and in the log, and which
-//! servers have it. What nobody knows is left out.
+//! The details of a message: its ID, its position in the conversation and in the log, and which
+//! servers have it. Unknown details are left out.
 
 use super::model::{Chat, ChatKey, Model};
 use super::selection::{self, At};

@@ -14,7 +14,7 @@ use crate::ui::cells;
 /// Cells of the message in the line above the input.
 const QUOTE: usize = 40;
 
-/// What becomes of the text in the input.
+/// How the text in the input is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IntentKind {
     Reply,
@@ -27,7 +27,7 @@ pub(crate) enum IntentKind {
 pub(crate) struct Intent {
     pub kind: IntentKind,
     pub message: MessageId,
-    /// What was in the input before an edit or a reaction.
+    /// The draft that an edit or a reaction has replaced in the input.
     draft: String,
 }
 
@@ -43,7 +43,7 @@ impl Chat {
         self.intent = Some(Intent { kind, message, draft });
     }
 
-    /// From now on the input holds a message of its own again. Returns false if it did before.
+    /// Returns the input to writing an ordinary message. Returns false if there was no intent.
     pub(super) fn forget_intent(&mut self) -> bool {
         let Some(intent) = self.intent.take() else { return false };
         if intent.kind != IntentKind::Reply {
@@ -59,8 +59,8 @@ impl Chat {
         }
     }
 
-    /// Puts a text that comes back before what is being written. An edit or a reaction stays as it
-    /// is, and the text follows it.
+    /// Prepends a returned text to the draft. An edit or a reaction in progress is unchanged, and
+    /// the text appears once it ends.
     pub(super) fn give_back(&mut self, text: &str) {
         let before = |written: &str| {
             if written.is_empty() { text.to_owned() } else { format!("{text}\n{written}") }
@@ -85,7 +85,7 @@ impl Chat {
         }
     }
 
-    /// Takes over a saved draft, which answers this message.
+    /// Restores a saved draft as an answer to this message.
     pub(super) fn answer_again(&mut self, message: Option<MessageId>) {
         let (kind, draft) = (IntentKind::Reply, String::new());
         self.intent = message.map(|message| Intent { kind, message, draft });
@@ -276,7 +276,7 @@ pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
         KIND_DELETION => {}
         _ => {
             chat.intend(IntentKind::Reply, message, "");
-            // The text follows as that of any message.
+            // The caller restores the text, as for any message.
             return false;
         }
     }

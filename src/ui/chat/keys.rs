@@ -141,7 +141,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
     }
 }
 
-/// The input holds a message of its own again. Returns false if it did before.
+/// Returns the input to writing an ordinary message. Returns false if there was no intent.
 fn forget_intent(model: &mut Model) -> bool {
     !model.search.is_open && model.current_mut().is_some_and(Chat::forget_intent)
 }
@@ -165,9 +165,8 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
     model.show(format!("Press Ctrl+C again to quit{waiting}"), false, QUIT_MS);
 }
 
-/// Handles a line that was typed where there is no screen. It replaces the text in the input, but
-/// continues one that ends with a line break. An empty line sends what is there. After a command,
-/// the draft is there again.
+/// Handles a line typed in plain mode. It replaces the text in the input, but continues one that
+/// ends with a line break. An empty line sends the input. After a command, the draft is restored.
 pub(super) fn line(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     (model.help, model.list, model.jump) = (None, None, None);
     selection::end(model);
@@ -187,8 +186,8 @@ pub(super) fn line(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     put_back(model);
 }
 
-/// Makes room for a command. It also ends an edit, which would otherwise change the message by what
-/// is written much later.
+/// Sets the draft aside for a command. Also cancels an edit, or text typed much later would replace
+/// the message.
 fn set_aside(model: &mut Model) {
     if let Some(chat) = model.current_mut() {
         chat.end_change();
@@ -269,7 +268,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let texts = match parts(model, body(&text)) {
         Ok(texts) => texts,
         Err(why) => {
-            // Without a screen, nobody presses Tab.
+            // The offer needs Tab, which plain mode does not handle.
             model.show_error(if model.is_plain { why } else { bundle::offer(body(&text)) });
             return;
         }
@@ -281,8 +280,8 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     write(model, key, bodies, effects);
 }
 
-/// What is sent of the input. A second slash at the start stands for one, and line ends at the end,
-/// as of pasted text, are dropped.
+/// The text to send. Two slashes at the start become one, and trailing line ends, as in pasted
+/// text, are dropped.
 fn body(text: &str) -> &str {
     let body = text.strip_prefix('/').filter(|_| text.starts_with("//")).unwrap_or(text);
     body.trim_end_matches('\n')
@@ -393,8 +392,8 @@ fn step(model: &mut Model, by: isize) {
     }
 }
 
-/// Opens the conversation with the oldest unread message. Rooms in which nothing concerns the user
-/// come last, and those that are to tell nothing are left out.
+/// Opens the conversation with the oldest unread message. Rooms without alerts come last, and muted
+/// ones are skipped.
 pub(super) fn next_unread(model: &mut Model) {
     let me = model.me;
     let oldest = |chat: &&Chat| {

@@ -190,7 +190,7 @@ fn mark_emphasis(line: &str, marks: &mut [u8]) {
             set(marks, from..from + length, Mark::HIDDEN.0);
             set(marks, start..at, Mark::HIDDEN.0);
             set(marks, from..at, EMPHASIS[kind].2);
-            // What has begun in between has no end.
+            // Emphasis that was opened inside this span stays unclosed.
             open.iter_mut().for_each(|begun| *begun = begun.filter(|begun| *begun < from));
         } else if is_text(after) && is_edge(left, BEFORE) {
             open[kind] = Some(start);

@@ -35,7 +35,7 @@ pub(super) fn request(model: &mut Model) -> Option<Effect> {
     Some(Effect::Members { room: id })
 }
 
-/// Takes over the answer to [`Effect::Members`].
+/// Handles the answer to [`Effect::Members`].
 pub(super) fn learn(model: &mut Model, id: ConversationId, members: &[Member]) {
     let Some(chat) = model.by_id(id).filter(|chat| !chat.title.contains('@')) else { return };
     let Some(room) = &mut chat.room else { return };

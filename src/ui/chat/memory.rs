@@ -42,7 +42,7 @@ pub(crate) struct Kept {
     pub answers: String,
     /// Newest last.
     pub sent: Vec<String>,
-    /// Until when the user wants to be told nothing; 0 if not muted.
+    /// 0 if not muted.
     pub muted_until_ms: u64,
     pub unread_again: UnreadAgain,
 }
@@ -106,7 +106,7 @@ impl MemoryFile {
         (Self { path, known: known.clone() }, known)
     }
 
-    /// Writes what changed in this process. What other windows wrote in the meantime stays.
+    /// Writes this process's changes, and keeps those that other windows made in the meantime.
     ///
     /// # Errors
     /// The file cannot be written.

@@ -225,10 +225,10 @@ fn client_messages(
     std::iter::once(first).chain(more).flat_map(each).collect()
 }
 
-/// Own messages that an event gives their places, with the IDs that they have on this machine.
+/// Own messages that get their sequence numbers from this event, with their local IDs.
 fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
     let (first, count, conversation, first_seq, at_ms) = match event {
-        // Messages for a room of another cluster have no place yet, and come back with it.
+        // Messages for a room of another cluster get their seqs later, in a `Messages` event.
         ClientEvent::Committed { first_seq: 0, .. } => return None,
         ClientEvent::Committed { count, id, conversation, first_seq, at_ms, .. } => {
             (*id, *count, *conversation, *first_seq, *at_ms)
@@ -284,7 +284,7 @@ fn react(
     }
 }
 
-/// What follows from the state of the model, and from whether the user quits or suspends the chat.
+/// The event loop's next step, given the model and whether the user quits or suspends the chat.
 fn next(model: &Model, quits: bool, suspends: bool) -> Next {
     match &model.connection {
         // The user's editor may have the terminal: it ends first, and its text is kept.

@@ -101,8 +101,8 @@ pub(crate) struct Model {
     pub last: Option<ChatKey>,
     /// The input while no conversation is open.
     pub home: Editor,
-    /// The draft that a command replaced where there is no screen: its conversation, its text and
-    /// what it answers.
+    /// The draft that a command replaced in plain mode: its conversation, its text and the message
+    /// that it answers.
     pub aside: Option<(Option<ChatKey>, String, Option<Intent>)>,
     /// The text cut last, from any conversation.
     pub cut: String,
@@ -133,15 +133,15 @@ pub(crate) struct Model {
     pub memory: Memory,
     /// When something to be saved first and last changed since it was saved.
     pub unkept: Option<(u64, u64)>,
-    /// What the user has chosen. Keys and commands change it until the program ends.
+    /// Keys and commands change these until the program ends.
     pub settings: Settings,
     /// Only lines are written, one for each event, instead of a screen.
     pub is_plain: bool,
     /// The terminal's title; empty if it has its own.
     pub title: String,
-    /// Since when there are messages of which the user was not told.
+    /// Since when a notification is pending.
     pub news_ms: Option<u64>,
-    /// When the user was last told of messages.
+    /// Time of the last notification.
     pub told_ms: u64,
     started_ms: u64,
     pub(super) next_key: u32,
@@ -185,7 +185,7 @@ impl Model {
             search: Search::default(),
             offers: None,
             focus: None,
-            // Somebody has just started the program.
+            // Starting the program counts as a key press.
             key_at_ms: now_ms,
             quit_until_ms: 0,
             doubt: None,
@@ -210,7 +210,7 @@ impl Model {
         }
         self.me = Some(me);
         self.chats.iter_mut().for_each(|chat| chat.identify(me));
-        // What is saved of a room is found by the user's cluster.
+        // The key of a room's saved state depends on the user's cluster.
         let rooms = self.chats.iter().filter(|chat| chat.room.is_some()).map(|chat| chat.key);
         rooms.collect::<Vec<_>>().into_iter().for_each(|key| self.recall(key));
     }
@@ -303,7 +303,7 @@ impl Model {
         let is_open = self.open == Some(from.key);
         let Some(chat) = self.chat_mut(into) else { return };
         if is_open {
-            // What is being written is no part of an edit that was begun here.
+            // The merged draft must not become part of an edit in progress.
             chat.end_change();
         }
         chat.pending.extend(from.pending);
@@ -355,7 +355,7 @@ impl Model {
         (chat.map_or(&mut self.home, |chat| &mut chat.editor), &mut self.cut)
     }
 
-    /// Unread messages of which the user wants to be told, in all conversations.
+    /// Unread messages that match the user's notification settings, in all conversations.
     #[must_use]
     pub(crate) fn unread(&self) -> u64 {
         self.chats.iter().map(Chat::alerts).sum()

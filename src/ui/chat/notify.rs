@@ -19,7 +19,7 @@ const LONGEST: (usize, usize) = (40, 160);
 /// The terminal's title, after the counts.
 const TITLE: &str = "rustchat";
 
-/// A way to tell the user.
+/// A notification method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     Bell,
@@ -31,7 +31,7 @@ pub(crate) enum Way {
     Desktop,
 }
 
-/// When the user is told.
+/// When to notify the user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum When {
     /// While the terminal is not focused, or another conversation is open.
@@ -42,7 +42,7 @@ pub(crate) enum When {
     Never,
 }
 
-/// How the user wants to be told.
+/// The notification settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notifications {
     pub via: Vec<Way>,
@@ -101,10 +101,10 @@ pub(crate) struct News {
     pub is_summary: bool,
 }
 
-/// Returns what to tell the user now.
+/// Returns the notifications and title changes that are due.
 pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
     if model.is_composing {
-        // The editor has the terminal. What arrives meanwhile is told afterwards.
+        // The editor has the terminal. Notifications wait until it exits.
         return Vec::new();
     }
     let title = terminal_title(model);
@@ -166,13 +166,13 @@ fn news(model: &mut Model) -> Option<News> {
 }
 
 impl Chat {
-    /// Whether there are messages of which the user was not told. A count may also rise without a
-    /// new message, for example when a room is no longer muted.
+    /// Whether there are messages that the user was not notified of. A count may also rise without
+    /// a new message, for example when a room is no longer muted.
     fn has_news(&self) -> bool {
         self.alerts() > self.told.0 && self.last_seq > self.told.1
     }
 
-    /// The newest message of which the user wants to be told, in one line.
+    /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
@@ -190,7 +190,7 @@ impl Chat {
     }
 }
 
-/// Everything of which the user was not told.
+/// Summarizes all messages that the user was not notified of.
 fn summary(model: &Model) -> News {
     let fresh = model.chats.iter().filter(|chat| chat.has_news());
     let fresh: Vec<_> = fresh.map(|chat| (chat, chat.alerts() - chat.told.0)).collect();
@@ -216,7 +216,7 @@ fn summary(model: &Model) -> News {
     News { title, text, is_summary: fresh.len() > 1 }
 }
 
-/// How notifications can leave this machine, judged by the environment.
+/// The available notification methods, detected from the environment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Outlets {
     /// The terminal understands titles and notifications, or at least ignores them.
@@ -257,7 +257,7 @@ impl Outlets {
         self.is_modern
     }
 
-    /// What to write so that the terminal copies a text; empty if it cannot.
+    /// The escape sequence that copies a text; empty if the terminal does not support it.
     #[must_use]
     pub(super) fn copy(self, text: &str) -> String {
         if self.is_modern { clipboard::command(text, self.has_tmux) } else { String::new() }
@@ -270,7 +270,7 @@ impl Outlets {
         via.contains(&Way::Desktop) && self.has_desktop && !by_terminal
     }
 
-    /// What to write to the terminal.
+    /// The terminal output for a notification.
     #[must_use]
     pub(crate) fn text(self, via: &[Way], news: &News) -> String {
         let mut out = String::new();

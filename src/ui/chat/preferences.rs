@@ -1,4 +1,4 @@
-//! Commands that change how the chat looks, and settings that were read again.
+//! Commands that change how the chat looks, and the reloading of settings.
 
 use super::display::Change;
 use super::model::Model;
@@ -7,7 +7,7 @@ use super::settings::Settings;
 use super::update::Effect;
 use crate::ui::theme::Theme;
 
-/// Takes over settings that were read again.
+/// Applies reloaded settings.
 pub(super) fn on_settings(
     model: &mut Model,
     result: Result<Settings, String>,
@@ -29,7 +29,7 @@ pub(super) fn on_settings(
 }
 
 impl Model {
-    /// Uses these settings, and shows what is odd about them.
+    /// Uses these settings, and shows their warnings.
     pub(crate) fn use_settings(&mut self, settings: Settings) {
         self.flash = None;
         if !settings.warnings.is_empty() {

@@ -12,14 +12,14 @@ use tokio::sync::watch;
 const USAGE: &str = "/presence on|off [me|others]: me is what others see, others what you see";
 
 impl PresenceChoice {
-    /// Takes over what is set. The rest stays as the user has chosen it last on this machine.
+    /// Applies the options that are set. The others keep the user's last choice on this machine.
     pub(super) fn apply(self, memory: &mut Memory) {
         memory.hides_presence = self.me.map_or(memory.hides_presence, |shown| !shown);
         memory.ignores_presence = self.others.map_or(memory.ignores_presence, |shown| !shown);
     }
 }
 
-/// What the user shares and wants to know, as saved on this machine.
+/// The presence settings saved on this machine.
 #[must_use]
 pub(super) const fn settings(memory: &Memory) -> PresenceSettings {
     PresenceSettings { visible: !memory.hides_presence, others: !memory.ignores_presence }
@@ -81,8 +81,8 @@ pub(super) fn draft_length(model: &Model) -> usize {
     model.current().map_or(0, |chat| chat.editor.text().len())
 }
 
-/// Reports that the user is writing, if a key has changed a message, and not a search over it.
-/// Before the key, the message in the conversation `open` had `before` bytes.
+/// Reports that the user is writing if a key has changed the draft, rather than a search query.
+/// `before` is the length of the draft in the conversation `open` before the key, in bytes.
 pub(super) fn on_key(model: &Model, open: Option<ChatKey>, before: usize) -> Option<Effect> {
     let chat = model.current().filter(|chat| Some(chat.key) == open)?;
     let text = chat.editor.text();

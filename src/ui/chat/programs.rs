@@ -120,7 +120,7 @@ async fn edit_by(wanted: &str, text: &str) -> Result<String, String> {
         },
         Ok(status) => match status.code() {
             Some(code) => Err(format!("The text is unchanged: {program} ended with {code}")),
-            // The user did not give up the text that it has saved.
+            // The editor was killed, not aborted by the user, so keep the saved text.
             None => {
                 let place = path.display();
                 return Err(format!("{program} was ended. What it has saved is in {place}"));

@@ -166,7 +166,7 @@ fn order(
 ) -> Done {
     online(model)?;
     if let Some(chat) = model.current_mut() {
-        // The result stands at the end of the timeline.
+        // The result appears at the end of the timeline.
         chat.scroll = Scroll::Bottom;
     }
     effects.push(Effect::ChangeRoom { room, order, command: command.to_owned() });

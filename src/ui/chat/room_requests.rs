@@ -19,7 +19,6 @@ pub(crate) enum RoomOrder {
     Role { name: String, change: RoleChange },
 }
 
-/// What happens to somebody's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RoleChange {
     Invite,
@@ -73,7 +72,7 @@ async fn find(
     name: &str,
     change: RoleChange,
 ) -> Result<UserId, String> {
-    // Of everybody in another cluster, some may have been invited one by one.
+    // `*@cluster` may have no role itself while users of that cluster are invited individually.
     let is_everybody = change == RoleChange::Remove && name.starts_with(EVERYBODY);
     if matches!(change, RoleChange::Invite | RoleChange::Ban) || is_everybody {
         let found = client.lookup(name).await.map_err(|error| error.to_string())?;

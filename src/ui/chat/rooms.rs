@@ -96,14 +96,14 @@ impl Chat {
     }
 
     /// Whether `@all` of this sender mentions everybody. In a large room whose members are not
-    /// known yet, a message too many stands out rather than one too few.
+    /// known yet, errs on the side of highlighting.
     fn may_mention_all(&self, sender: UserId) -> bool {
         let member = self.members.iter().find(|member| member.user == sender);
         self.room.as_ref().is_some_and(Room::shares_markers)
             || member.is_none_or(|member| member.role >= RoomRole::Moderator)
     }
 
-    /// Takes over what the server says about the room.
+    /// Applies the server's description of the room.
     fn describe(&mut self, me: Option<UserId>, info: ConversationInfo, room: RoomInfo) {
         let before = self.room.take();
         let mut room = Room::new(room, info.last_seq);
@@ -222,7 +222,7 @@ pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
     if let Some(wanted) = &mut chat.wanted {
         (wanted.missing, wanted.asked) = (false, is_ready);
         if !is_ready {
-            // The next connection looks for it.
+            // The join is requested on the next connection.
             return;
         }
     }
@@ -268,7 +268,7 @@ pub(super) fn on_joined(
 #[must_use]
 pub(super) fn no_room(name: &str) -> String {
     if name.contains('@') {
-        // Rooms of other clusters are made there.
+        // Rooms of other clusters cannot be created from here.
         return format!("No room {name}. /rooms lists all");
     }
     format!("No room {name}. /create {name} makes one, /rooms lists all")

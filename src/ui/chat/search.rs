@@ -1,5 +1,5 @@
-//! The search over the timeline: results arrive while the server still looks, and one jumps to a
-//! message in its conversation. While the search is open, the input holds what to look for.
+//! The search overlay: results arrive while the server is still searching, and the user can jump to
+//! each in its conversation. While the search is open, the input holds the query.
 
 use super::layout::Layout;
 use super::model::Model;
@@ -15,7 +15,7 @@ use crate::ui::editor::Editor;
 use crate::ui::keymap::Action;
 use std::path::{Path, PathBuf};
 
-/// Results that are read out where there is no screen.
+/// Results that are printed in plain mode.
 const PLAIN_HITS: u32 = 20;
 
 /// What the program does for the search.
@@ -40,7 +40,7 @@ pub(crate) enum SearchMsg {
         number: u32,
         part: Result<SearchPart, SearchError>,
     },
-    /// What to say about an export, or why it failed.
+    /// The status text of an export, or why it failed.
     Exported(Result<String, String>),
 }
 
@@ -73,7 +73,7 @@ impl Hit {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// Nothing was looked for yet.
+    /// No search has run yet.
     #[default]
     Nothing,
     /// All messages after this time were searched; 0 if unknown. Unix time in milliseconds.
@@ -89,7 +89,7 @@ pub(crate) enum Progress {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Search {
     pub is_open: bool,
-    /// What is typed.
+    /// The query being typed.
     pub query: Editor,
     /// The query of the results.
     pub asked: String,
@@ -164,7 +164,7 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
             close(model, effects);
             return false;
         }
-        // They edit the query, or come back to the search.
+        // These keys edit the query, or return to the search afterwards.
         None
         | Some(
             Action::Edit(_)
@@ -175,7 +175,7 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
             | Action::Redraw
             | Action::Suspend,
         ) => return true,
-        // They lead elsewhere.
+        // All other keys leave the search.
         Some(_) => {
             model.search.is_open = false;
             return true;
@@ -201,7 +201,7 @@ fn close(model: &mut Model, effects: &mut Vec<Effect>) {
     }
 }
 
-/// Looks for what is typed or, if these are its results, jumps to the selected one.
+/// Runs the typed query or, if its results are shown already, jumps to the selected one.
 fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let typed = model.search.query.text().trim().to_owned();
     if typed != model.search.asked || typed.is_empty() {

@@ -29,7 +29,7 @@ pub(crate) struct Selection {
     pub at: At,
     /// Which of its links was copied last, from 1; 0 before the first.
     pub link: usize,
-    /// What is known about the message, once the user has asked.
+    /// The message's details, once the user has asked for them.
     pub details: Vec<String>,
     /// It was found by a search, not selected by the user: characters are still text.
     pub is_found: bool,
@@ -221,7 +221,7 @@ pub(super) fn press(
             Some(known) => (known.run)(model, at, effects),
             None => model.show_info("? lists the keys for this message, Esc goes back to writing"),
         },
-        // These would change the input, where nobody looks now.
+        // These keys would change the input, which does not have the focus.
         (Some(Action::Edit(_) | Action::Complete | Action::DeleteOrQuit), _) | (None, None) => {}
         (Some(_), _) => return false,
     }

@@ -1,5 +1,4 @@
-//! What users choose for the chat screen. The command line reads it from their files, variables and
-//! flags.
+//! The settings of the chat screen. The command line reads them from files, variables and flags.
 
 use super::layout::Panes;
 use super::lines::Reading;
@@ -28,7 +27,7 @@ pub(crate) struct Settings {
     pub notifications: Notifications,
     pub presence: PresenceChoice,
     pub keymap: Keymap,
-    /// Oddities of the file, to be shown once.
+    /// Warnings about the file, to be shown once.
     pub warnings: Vec<String>,
 }
 

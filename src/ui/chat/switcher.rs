@@ -65,7 +65,7 @@ fn fill(model: &mut Model, search: String) {
     model.list = Some(List { kind, title, entries: Some(entries), selected: 0 });
 }
 
-/// What fits the search, best first: conversations, then people who are known from rooms.
+/// The matches, best first: conversations, then people who are known from rooms.
 fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
     let chats = model.chats.iter().filter_map(|chat| {
         let order = (Some(chat.key) != model.last, Reverse(chat.latest_ms));

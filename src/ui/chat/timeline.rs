@@ -29,8 +29,8 @@ const AFTER_NICK: usize = 2;
 const MINUTE_MS: u64 = 60_000;
 /// Local days begin at a quarter of an hour.
 const QUARTER_MS: u64 = 900_000;
-/// A block of notes ends before each sequence number that this divides. This bounds the search for
-/// its first note.
+/// A block of notes ends before each sequence number that is a multiple of this. This bounds the
+/// search for its first note.
 const NOTES: u64 = 512;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -178,7 +178,7 @@ impl<'a> Frame<'a> {
     fn nick_width(&self, chat: &Chat) -> usize {
         let most = if self.width < 50 { NICK_NARROW } else { NICK };
         if chat.room.is_some() {
-            // People come and go, and the texts stay where they are.
+            // A fixed width, so that texts do not shift when members join or leave.
             return most;
         }
         let names = chat.members.iter().map(|m| m.name.as_str()).chain([self.name]);
@@ -265,8 +265,8 @@ impl<'a> Frame<'a> {
         rows
     }
 
-    /// What became of a message: edits and reactions, when it was written if it has waited, and how
-    /// many members have the user's last message in a room.
+    /// The annotations after a message: edits and reactions, when it was written if it has waited,
+    /// and how many members have the user's last message in a room.
     fn trail(&self, chat: &Chat, seq: u64, message: &Message) -> Trail {
         let written = chat.waited_since(seq).map(|ms| {
             let at = self.local(ms);
@@ -381,7 +381,7 @@ impl<'a> Frame<'a> {
             let trail = pending.refused.as_ref().map(|why| format!("▸ not sent: {why}"));
             let trail = trail.map_or(Trail::Nothing, Trail::Failure);
             let at = At::Unsent(*id);
-            // A change says itself what it does.
+            // A change needs no quote, because its text describes it.
             let about = pending.about.filter(|_| !pending.is_change);
             self.push_text(chat, &mut rows, head, &Said { at, about, text: &pending.text, trail });
             rows.extend(self.details(chat, at));
@@ -434,7 +434,7 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// What the user has asked about the selected message.
+    /// The details of the selected message, if the user has asked for them.
     fn details(&self, chat: &Chat, at: At) -> Vec<Row> {
         let selection = chat.selected().filter(|selection| selection.at == at);
         let details = selection.into_iter().flat_map(|selection| &selection.details);
@@ -597,8 +597,8 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// Messages that are not loaded, from `first` to `last`. If the reader went into the middle of
-/// them, it begins there.
+/// Messages that are not loaded, from `first` to `last`. If the user has jumped into the middle of
+/// them, the gap begins there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Gap {
     pub first: u64,

@@ -37,7 +37,7 @@ pub(crate) enum Msg {
     /// The current Unix time in milliseconds.
     Now(u64),
     Key(KeyEvent),
-    /// A whole line, typed where there is no screen.
+    /// A whole line, typed in plain mode.
     Line(String),
     Mouse(MouseEvent),
     Paste(String),
@@ -94,7 +94,7 @@ pub(crate) enum Msg {
     /// The answer to [`Effect::ChangeRoom`].
     RoomChanged {
         command: String,
-        /// What to say about it, which may be nothing, or why it failed.
+        /// A status text, which may be empty, or why the change failed.
         result: Result<String, String>,
     },
     /// The answer to [`Effect::Rooms`].
@@ -116,7 +116,7 @@ pub(crate) enum Msg {
     NotKept(String),
     /// The user's settings were read again.
     Settings(Box<Result<Settings, String>>),
-    /// What to say about an effect, which may be nothing, or why it failed.
+    /// The status text of an effect, which may be empty, or why it failed.
     Told(Result<String, String>),
     /// The answer to [`Effect::Inspect`].
     Inspected {
@@ -202,7 +202,7 @@ pub(crate) enum Effect {
         /// Sequence number of the last message read.
         read: u64,
     },
-    /// Change what the user shares and wants to know.
+    /// Change the presence settings.
     SetPresence(PresenceSettings),
     /// The user is writing in this conversation.
     Writing(ConversationId),
@@ -290,7 +290,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     effects
 }
 
-/// Records that somebody is there. Any key removes a hint; an error stays for a while.
+/// Records user activity. Any key removes a hint; an error stays for a while.
 fn touch(model: &mut Model) {
     model.key_at_ms = model.now_ms;
     model.flash = model.flash.take().filter(|flash| flash.error);
@@ -371,7 +371,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     if bottom {
         chat.scroll = Scroll::Bottom;
         let last = chat.last_seq;
-        // Notes are never unread. To report each would cost a log entry for everybody who looks on.
+        // Notes are never unread. Reporting each as read would cost a log entry per viewer.
         let is_news = || chat.messages.range(chat.read + 1..).any(|(_, m)| !m.is_quiet());
         if seen
             && chat.read < last
@@ -462,7 +462,7 @@ pub(super) fn write(model: &mut Model, key: ChatKey, bodies: Vec<Body>, out: &mu
         return;
     }
     if let Some(to) = chat.recipient() {
-        // A change is seen where its message stands.
+        // A change is displayed at its target message, so it does not scroll.
         if !bodies.iter().all(Body::is_change) {
             chat.scroll = Scroll::Bottom;
         }

@@ -108,7 +108,7 @@ impl Painter<'_> {
         let frame = timeline::Frame::new(self.model, area);
         let window = frame.window(chat);
         let indent = u16::try_from(frame.indent(chat)).unwrap_or(area.width);
-        // A short timeline stands at the bottom, next to the input.
+        // A short timeline is aligned to the bottom, next to the input.
         let blank = usize::from(area.height).saturating_sub(window.rows.len());
         let top = area.top() + u16::try_from(blank).unwrap_or(0);
         for (y, row) in (top..area.bottom()).zip(&window.rows) {
@@ -153,7 +153,7 @@ impl Painter<'_> {
             Row::Note { time, text } => {
                 if let Some(time) = time {
                     paint::put(buf, area, at, time, dim);
-                    // No user has this name.
+                    // `*` is not a valid user name, so no message can look like a note.
                     paint::put(buf, area, (at.0 + indent.saturating_sub(3), at.1), "*", dim);
                 }
                 paint::put(buf, area, (at.0 + indent, at.1), text, dim);
@@ -223,7 +223,7 @@ impl Painter<'_> {
         }
     }
 
-    /// What is unread, in one sentence.
+    /// Summarizes the unread messages in one sentence.
     fn news(&self) -> String {
         let model = self.model;
         let with = model.chats.iter().filter(|c| c.alerts() > 0).count();

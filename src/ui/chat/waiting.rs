@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 /// The event with a message's outcome arrives within this time after the message left the outbox.
 const TOLD_MS: u64 = 2_000;
 
-/// Takes over the client's list of unsent messages.
+/// Applies the client's list of unsent messages.
 pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
     let now_ms = model.now_ms;
     let ids: BTreeSet<LocalId> = all.iter().map(|message| message.id).collect();
@@ -97,7 +97,7 @@ pub(super) fn on_committed(
         chat.id = chat.id.or(Some(conversation));
         let Some(pending) = chat.pending.remove(id) else { continue };
         chat.note_written(seq, pending.at_ms);
-        // A change follows at once, with what it says.
+        // A change is added by the event that follows, which has its content.
         if !pending.is_change {
             chat.latest_ms = chat.latest_ms.max(at_ms);
             let (id, content) = (MessageId { number, ..first }, Content::Text(pending.text));
@@ -193,7 +193,7 @@ pub(super) fn found(
     effects: &mut Vec<Effect>,
 ) {
     let wanted = model.chat_mut(key).and_then(|chat| chat.wanted.as_ref());
-    // Without one, the conversation itself arrived first.
+    // No pending lookup: the conversation arrived before the answer.
     let Some(name) = wanted.map(|wanted| wanted.name.clone()) else { return };
     let user = match result {
         Ok(user) => user,
@@ -220,8 +220,8 @@ pub(super) fn found(
     model.recall(key);
 }
 
-/// Nobody has the name that was written to, or the room of this name cannot be joined. Returns what
-/// was written to the input, where the name can be corrected.
+/// Handles an unknown recipient, or a room that cannot be joined. Returns the text to the input,
+/// where the name can be corrected.
 pub(super) fn missing(model: &mut Model, key: ChatKey, why: &str, effects: &mut Vec<Effect>) {
     let open = model.open;
     let Some(chat) = model.chat_mut(key) else { return };

@@ -1,4 +1,4 @@
-//! What the user of the dashboard has chosen to see: view, order, filter, and what is open.
+//! The dashboard's view settings: view, sort order, filter, and open panes.
 
 use super::admin::Dialog;
 use super::model::ClusterView;

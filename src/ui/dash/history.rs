@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// Seconds kept: two hours.
 const SECONDS: usize = 7200;
 
-/// Who led for a period.
+/// The leader during a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LeaderSpan {
     /// This node ID, in this term.
@@ -171,7 +171,7 @@ fn turns(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
     turns
 }
 
-/// Who led between two times. If `fine`, any moment without a leader counts.
+/// The leader between two times. If `fine`, any moment without a leader counts.
 fn told(turns: &[(u64, LeaderSpan)], from_ms: u64, to_ms: u64, fine: bool) -> Option<LeaderSpan> {
     let end = turns.partition_point(|(at, _)| *at < to_ms);
     let begin = turns.partition_point(|(at, _)| *at <= from_ms).saturating_sub(1);

@@ -127,7 +127,7 @@ pub(crate) struct ClusterView {
     pub history: History,
     /// The nodes as they are judged, with the current age of each answer.
     pub rows: Vec<NodeReport>,
-    /// What follows from `rows`.
+    /// Derived from `rows`.
     pub judgement: Judgement,
 }
 

@@ -1,4 +1,4 @@
-//! What is below the nodes: curves, the leader strip and the timeline.
+//! The panes below the nodes: curves, the leader strip and the timeline.
 
 use super::choice::ZOOM;
 use super::figures::{StyledLine, curve, micros, one, short};

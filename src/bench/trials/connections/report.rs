@@ -127,7 +127,6 @@ pub(super) fn per_client(before: &[u64], after: &[u64], clients: u32) -> u64 {
 }
 
 impl ConnectionsReport {
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         format!(

@@ -148,7 +148,6 @@ impl FailoverReport {
         }
     }
 
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let mut text = format!(

@@ -153,7 +153,6 @@ impl HistoryReport {
         report
     }
 
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let Memory { idle, loading, loaded, restarted } = &self.resident_bytes;

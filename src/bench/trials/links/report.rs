@@ -21,7 +21,6 @@ pub(crate) struct LinksReport {
 }
 
 impl LinksReport {
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         format!(

@@ -21,7 +21,7 @@ use tokio::time::{sleep, timeout};
 const MEMBERS: usize = 10;
 /// One of this many clients is writing.
 const PER_WRITER: usize = 10;
-/// One of this many clients goes each second, and comes back a second later.
+/// Each second, one in this many clients goes offline, and returns a second later.
 const PER_CHANGE: usize = 100;
 
 /// What to measure.
@@ -44,7 +44,7 @@ struct Person {
     room: ConversationId,
 }
 
-/// Runs the job: first nobody comes, goes or writes, then some do.
+/// Runs the job: first without presence changes, then with them.
 ///
 /// # Errors
 /// The servers have no rooms, clients cannot log in, or the servers give no metrics.

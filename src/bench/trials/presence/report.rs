@@ -27,8 +27,7 @@ pub(crate) struct PresenceReport {
     pub verdict: Option<Verdict>,
 }
 
-/// What was sent each second to tell who is online and who is writing, without encryption and
-/// headers.
+/// Presence traffic per second, without encryption and headers.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub(crate) struct Traffic {
     /// Bytes to all clients together.
@@ -85,7 +84,6 @@ impl Traffic {
 }
 
 impl PresenceReport {
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let (clients, servers, tls) = (self.clients, self.servers, secured(self.tls));

@@ -209,7 +209,6 @@ impl ShardsReport {
         Self { verdict: (bounds != Bounds::default()).then(|| why.into()), ..self }
     }
 
-    /// The report as text.
     #[must_use]
     pub(crate) fn text(&self) -> String {
         let capacities: Vec<_> = self.capacities.iter().map(u32::to_string).collect();

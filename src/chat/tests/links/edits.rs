@@ -8,8 +8,8 @@ use crate::chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_RE
 use crate::chat::refusal::Refusal;
 use crate::chat::state::FORMAT;
 
-/// Two upgraded clusters that trust each other. The first one knows user 1 of the other, and what
-/// that cluster says it knows.
+/// Two upgraded clusters that trust each other. The first one knows user 1 of the other, and that
+/// cluster's feature bits.
 fn linked(features: u64) -> (Cluster, Cluster) {
     let (mut west, mut east) = (Cluster::founded(1, 2), Cluster::founded(2, 2));
     west.apply(vec![Command::SetFormat(FORMAT)]);

@@ -23,8 +23,8 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use std::collections::BTreeSet;
 
-/// Who wrote something in a room, and the message unless it is a note. Notes name people as each
-/// cluster does.
+/// The sender of a line in a room, and the message unless it is a note: names in notes differ
+/// between clusters.
 type Line = (UserId, Option<(MessageId, Body)>);
 
 impl Cluster {
@@ -234,7 +234,7 @@ fn all_clusters_come_to_the_same_room() {
     });
 }
 
-/// What guests wrote since the backup comes back from their cluster, and stands there once.
+/// Guests' messages since the backup are reimported from their cluster, and appear once.
 #[test]
 fn an_owner_restored_from_a_backup_gets_the_messages_of_its_guests_back() {
     let (mut west, mut east) = pair();

@@ -327,7 +327,7 @@ fn in_large_rooms_only_moderators_mention_everybody() {
         world.apply(&register(&format!("user{number}"), number));
         assert_eq!(world.role(number.into(), OPS, number.into(), Member), Ok(()));
     }
-    // The world's reader does not know this rule, so the state answers alone.
+    // `World` does not model this rule, so only the state is checked.
     let mentions = |state: &State| {
         let room = state.room(OPS).unwrap();
         room.mentions(room.member(user(7)).unwrap())

@@ -1,5 +1,5 @@
-//! Reads lines from the terminal, on a thread of its own. Lines that arrive together were pasted:
-//! they are one text, which nothing sends yet.
+//! Reads lines from the terminal, on a thread of its own. Lines that arrive together count as one
+//! paste, which is not sent until the user confirms it.
 
 use crate::limits;
 use crate::ui::chat::update::PASTE_BYTES;
@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 const POLL_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 /// How long to wait for it to end.
 const CLOSE: Duration = Duration::from_millis(500);
-/// Nobody types a line in this time.
+/// Lines that arrive within this time are a paste: nobody types that fast.
 const TOGETHER: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,8 +96,8 @@ fn read(sender: &mpsc::Sender<Typed>, stop: &CancellationToken) {
     }
 }
 
-/// What `count` lines that arrived together are. One without a line break was not entered: the
-/// input has ended in it.
+/// Classifies `count` lines that arrived together. A line without a line break was not entered: it
+/// was cut off by the end of the input.
 fn typed(text: &str, count: usize) -> Typed {
     let is_entered = text.ends_with('\n');
     let text = text.trim_end_matches(['\n', '\r']).to_owned();

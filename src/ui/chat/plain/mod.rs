@@ -24,11 +24,11 @@ use std::io::{self, Write};
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
-/// What stands in the terminal's place.
+/// The output of plain mode, in place of a screen.
 struct Paper {
     /// Lines to be written.
     lines: Vec<String>,
-    /// What the terminal gets before them: a bell, or a text to copy.
+    /// Control sequences to write before the lines: a bell, or a text to copy.
     commands: String,
     outlets: Outlets,
     reload: Option<Reload>,
@@ -76,7 +76,7 @@ pub(super) async fn show(
             _ = tick.tick() => {}
         }
         let next = react(model, batch, &control, &mut paper);
-        // The user's editor may have the terminal. One that is gone ends the chat.
+        // The user's editor may have the terminal. A closed terminal ends the chat.
         let is_there = model.is_composing || {
             paper.lines.extend(printer.lines(model));
             input.resume().is_ok() && paper.write().is_ok()

@@ -33,7 +33,7 @@ const STATE_MS: u64 = 500;
 /// Cells of the message that another one answers.
 const QUOTE: usize = 60;
 
-/// What was written so far.
+/// Tracks what was printed so far.
 #[derive(Debug, Default)]
 pub(in crate::ui::chat) struct Printer {
     open: Option<ChatKey>,
@@ -118,7 +118,7 @@ impl Printer {
         Msg::Line(text)
     }
 
-    /// What is new. Call it after each batch of messages.
+    /// The new lines to print. Call it after each batch of messages.
     pub(in crate::ui::chat) fn lines(&mut self, model: &mut Model) -> Vec<String> {
         let mut out = Vec::new();
         let now_ms = model.now_ms;
@@ -153,7 +153,7 @@ impl Printer {
         out
     }
 
-    /// What becomes of the draft.
+    /// A hint about the pending draft.
     fn hint(&self, model: &Model) -> &'static str {
         let intent = model.current().and_then(|chat| chat.intent.as_ref());
         match intent.map(|intent| intent.kind) {
@@ -189,12 +189,12 @@ impl Printer {
             }
         };
         out.push(format!("Now in {}{online}{unread}{room}", chat.title));
-        // What is written next answers a message.
+        // Says so if the next text answers a message.
         out.extend(intent::summary(model).filter(|_| chat.editor.is_empty()));
         if chat.role() == Some(RoomRole::Invited) {
             out.push("You are invited: /join accepts, /leave declines".to_owned());
         }
-        // Its messages were sent before.
+        // Do not report the state of messages sent before the conversation was opened.
         self.state.told = Some((chat.last_own, own_state(model, chat)));
         self.notice = answers(chat).next_back().cloned();
     }
@@ -238,8 +238,8 @@ impl Printer {
         let is_new = self.written.is_empty() && !self.has_typed;
         for (seq, message) in chat.messages.range(self.written.end..) {
             let is_typed = chat.written.contains_key(seq) && chat.waited_since(*seq).is_none();
-            // What the user has just typed stands there already, and the messages of a conversation
-            // that was just opened as they are now.
+            // Skip messages that the user has just typed: the terminal has echoed them. In a newly
+            // opened conversation, skip changes: its messages are printed in their current form.
             let is_shown = if is_new { !message.is_change() } else { !is_typed };
             if is_shown {
                 self.message(model, chat, (*seq, message), out);
@@ -359,7 +359,7 @@ impl Printer {
     }
 }
 
-/// Adds lines to the draft, which nothing sends yet.
+/// Adds lines to the draft without sending it.
 fn pasted(model: &Model, text: &str) -> Msg {
     let draft = model.editor().text();
     let is_begun = draft.is_empty() || draft.ends_with('\n');
@@ -371,7 +371,7 @@ fn answers(chat: &Chat) -> impl DoubleEndedIterator<Item = &Notice> {
     chat.notices.iter().filter(|notice| !notice.folds)
 }
 
-/// The first message to show of a conversation that was just opened. What follows it is loaded.
+/// The first message to show of a conversation that was just opened. All later ones are loaded.
 fn first_shown(chat: &Chat) -> Option<u64> {
     let unread = chat.marker.map(|(first, _)| first);
     let mut first = None;

@@ -1,5 +1,4 @@
-//! What the user is told of, and when: notifications, the terminal's title, muted conversations,
-//! and messages that are unread again.
+//! Notifications, the terminal's title, muted conversations, and messages marked as unread.
 
 use super::*;
 use crate::chat::write::Notify;

@@ -10,7 +10,7 @@ use crate::ui::chat::search::SearchMsg;
 
 const HINT: &str = "An empty line sends it, another line replaces it";
 
-/// Alice's chat, and what is written of it.
+/// Alice's chat, and its printed output.
 struct Paper {
     bench: Bench,
     printer: Printer,

@@ -53,7 +53,7 @@ fn marks(b: &Bench) -> Vec<u64> {
     marks.collect()
 }
 
-/// People and rooms, an invitation, and a room that tells nothing.
+/// People and rooms, an invitation, and a muted room.
 fn busy(columns: u16, rows: u16) -> Bench {
     let mut b = Bench::cold(columns, rows);
     b.cluster(Some(1), 8, 3);

@@ -27,7 +27,7 @@ fn found(b: &mut Bench, runs: Vec<Run>) {
     answer(b, SearchPart::Found { runs, back_to_ms: NOON - DAY_MS, searched: 1 });
 }
 
-/// What stands to the right of the list of conversations.
+/// The part of the screen to the right of the list of conversations.
 fn right(b: &Bench) -> Vec<String> {
     let screen = b.screen();
     let rows = screen.lines().map(|row| row.split_once('│').map_or(row, |(_, right)| right));

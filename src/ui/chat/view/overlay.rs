@@ -1,4 +1,4 @@
-//! What covers the whole screen: the help, and lists to choose from.
+//! Overlays that cover the screen: the help, and lists to choose from.
 
 use super::Painter;
 use crate::ui::chat::help;

@@ -12,7 +12,7 @@ use ratatui::layout::Rect;
 
 /// Cells before the place and the author: the sign of the selected row, and the time.
 const BEFORE: u16 = 10;
-/// What can be typed, while there are no results.
+/// Hints on the query syntax, shown while there are no results.
 const HINTS: [&str; 5] = [
     "Type words, or parts of words, and press Enter.",
     "from:bob  in:#ops  after:2h  before:2026-12-01",
@@ -65,7 +65,7 @@ impl Painter<'_> {
         paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
         let most = usize::from(row.width / 4);
         let (place, author) = hit.origin(self.model);
-        // The author's name says it in most direct conversations.
+        // Omit the conversation's name if it is the author's, as in most direct conversations.
         let place = place.filter(|place| *place != author);
         let mut x = row.x + BEFORE;
         if let Some(place) = place {
@@ -116,7 +116,7 @@ impl Painter<'_> {
     }
 }
 
-/// A text on one line, cut so that its first match is in view: what stands before the match, the
+/// A text on one line, cut so that its first match is in view: the text before the match, the
 /// match, and the rest. The rest may be too long.
 fn excerpt(text: &str, pattern: &Pattern, room: usize) -> [String; 3] {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");

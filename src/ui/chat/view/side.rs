@@ -33,7 +33,7 @@ fn listed(count: usize, open: usize, rows: usize) -> Range<usize> {
 enum Row<'a> {
     Heading(&'static str),
     Member(&'a Member),
-    /// So many members have no room on the screen, or are not known.
+    /// The number of members that do not fit on the screen, or are not known.
     More(usize),
 }
 
@@ -113,7 +113,7 @@ impl Painter<'_> {
         }
     }
 
-    /// What stands behind the name of a conversation, from left to right.
+    /// The marks after the name of a conversation, from left to right.
     fn marks(&self, chat: &Chat) -> Vec<(String, Role)> {
         let (waiting, failed) = chat.waiting();
         let open = Some(chat.key) == self.model.open;
@@ -172,7 +172,7 @@ impl Painter<'_> {
         let area = Rect { x: area.x + 2, width: area.width - 2, ..area };
         let Some(chat) = self.model.current() else { return };
         let rows = member_rows(chat, usize::from(area.height));
-        // Nobody tells who comes and goes in larger rooms.
+        // In larger rooms, servers do not report the presence of each member.
         let is_small = chat.room.as_ref().is_none_or(Room::shares_markers);
         for (y, row) in (area.top()..area.bottom()).zip(rows) {
             let mark = match row {

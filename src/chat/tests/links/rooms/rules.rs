@@ -193,7 +193,7 @@ fn run(sender: UserId, text: &str) -> Run {
     }
 }
 
-/// Imports one news. Returns how many exports were turned down.
+/// Imports one room update. Returns how many exports were rejected.
 fn told(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
     let turned_down = here.link(from).turned_down;
     let export = Export::Room(RoomExport { began_ms: 0, room, news });
@@ -202,7 +202,7 @@ fn told(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews
     here.link(from).turned_down - turned_down
 }
 
-/// The same for news that must not change any room.
+/// The same for an update that must not change any room.
 fn hears(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
     let (rooms, what) = (here.state.rooms.clone(), format!("{news:?}"));
     let turned_down = told(here, from, room, news);
