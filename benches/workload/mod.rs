@@ -128,7 +128,7 @@ pub(crate) async fn append(store: &dyn Store, entries: Vec<LogEntry>) {
     wait.await.unwrap().unwrap();
 }
 
-/// A runtime like a server's.
+/// A tokio runtime configured like a server's.
 pub(crate) fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap()
 }

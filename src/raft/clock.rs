@@ -61,7 +61,7 @@ impl TimePoint {
     }
 }
 
-/// Judges readings of the clocks; see the module.
+/// Derives a trusted time from readings of the clocks; see the module documentation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clock {
     trusted: Option<TimePoint>,

@@ -129,8 +129,8 @@ fn voters(ctx: &NodeContext) -> BTreeSet<u32> {
     ctx.config.nodes.iter().map(|node| node.node_id).collect()
 }
 
-/// What a majority of `voters` has disk space for, given the space of those that are up. If no
-/// majority is up, nothing is written anyway.
+/// The disk space level that a majority of `voters` reaches, given the levels of those that are up.
+/// If no majority is up, nothing is written anyway.
 fn majority(mut rooms: Vec<DiskRoom>, voters: usize) -> DiskRoom {
     rooms.sort_unstable();
     rooms.get(voters / 2).copied().unwrap_or_default()

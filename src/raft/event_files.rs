@@ -107,7 +107,7 @@ impl EventFiles {
         events
     }
 
-    /// Starts the thread that appends to the files in `dir`; `None` if there can be no thread.
+    /// Starts the thread that appends to the files in `dir`; `None` if it cannot be spawned.
     pub(super) fn open(dir: &Path) -> Option<Self> {
         let (writes, queue) = sync_channel(WAITING);
         let dir = dir.to_path_buf();

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How often the leader looks whether all members know the next format.
+/// How often the leader checks whether all members know the next format.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs until the state has the highest format that this program knows. `item` raises it.

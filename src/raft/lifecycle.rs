@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
 
-/// Poll interval for what no watch reports.
+/// Poll interval for conditions that have no watch channel.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// A drained node campaigns only after this time without a leader.
 const DRAINED_ELECTION_WAIT: Duration = Duration::from_secs(6);
@@ -45,7 +45,7 @@ fn settings(name: &str) -> Config {
         allow_log_reversion: Some(false),
         quorum_loss_probe_interval: Some(3000),
         install_snapshot_timeout: 60_000,
-        // `compact` triggers snapshots, by the size of the log.
+        // `compaction` triggers snapshots, by the size of the log.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
         max_payload_entries: 256,

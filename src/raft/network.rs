@@ -239,7 +239,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let send = snapshot_transfer::send(&self.ctx, self.target, vote, snapshot.snapshot);
         tokio::select! {
             sent = send => sent.map(SnapshotResponse::new).map_err(|why| {
-                // It is tried again and again while the server is down.
+                // No warning while the server is down, because the transfer is retried constantly.
                 if self.ctx.live().contains(&self.target) {
                     tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
                 } else {

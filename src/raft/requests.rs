@@ -26,7 +26,7 @@ pub(crate) enum Topic {
     Export,
     /// How far a server has applied the log.
     Progress,
-    /// What a server makes of a log entry that the sender cannot apply.
+    /// A server's result for a log entry that the sender cannot apply.
     Quarantine,
 }
 

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum AuditKind {
-    /// A command of somebody who may give it, whatever its result.
+    /// An authorized command, whatever its result.
     Admin,
     Login,
     /// A login, registration or command that was not allowed.

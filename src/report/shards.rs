@@ -10,13 +10,13 @@ use crate::wire::statement::Status;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The servers that take part and know of sharding.
+/// The running servers that report a shard status.
 fn reporting(rows: &[NodeReport]) -> impl Iterator<Item = (&Status, &ShardStatus)> {
     let running = rows.iter().filter_map(NodeReport::fresh).filter(|s| s.role != Role::Down);
     running.filter_map(|s| Some((s, s.shards.as_ref()?)))
 }
 
-/// The view that counts: the leader's, else that of the server with the most connections.
+/// The authoritative view: the leader's, else that of the server with the most connections.
 pub(crate) fn newest(rows: &[NodeReport]) -> Option<&ShardStatus> {
     let rank = |s: &Status| (s.generation, s.leader == Some(s.seat), s.live, s.applied);
     reporting(rows).max_by_key(|(s, _)| rank(s)).map(|(_, shards)| shards)
@@ -37,7 +37,7 @@ pub(super) fn reasons(shards: &ShardStatus) -> impl Iterator<Item = Reason> {
     unreachable.into_iter().chain((shards.missing_copies() > 0).then_some(Reason::CopiesMissing))
 }
 
-/// With one copy every copy is the last, which is no fault.
+/// Always false if only one copy is needed, because a last copy is no fault then.
 pub(super) fn has_last_copy(shards: &ShardStatus, node_id: u32) -> bool {
     shards.needed_copies > 1 && !shards.last_copies(node_id).is_empty()
 }
@@ -61,7 +61,7 @@ pub(crate) fn headline(shards: &ShardStatus) -> String {
         text += &format!(" (too few servers for {})", shards.planned_copies);
     }
     let counts = [(shards.missing_copies(), "missing"), (shards.surplus_copies(), "surplus")];
-    // While copies are missing, none is worth calling surplus.
+    // Surplus copies are reported only if none are missing.
     if let Some((count, word)) = counts.into_iter().find(|(count, _)| *count > 0) {
         text += &format!("; {} {word}", copies(count));
     }
@@ -196,7 +196,7 @@ pub(super) fn document(rows: &[NodeReport]) -> Option<Value> {
     }))
 }
 
-/// What only a server itself knows.
+/// The fields that each server reports only about itself.
 pub(super) fn node_document(own: &ShardStatus) -> Value {
     json!({
         "capacity": own.capacity,

@@ -4,7 +4,7 @@ use crate::chat::space::UNLIMITED;
 use crate::wire::space_status::SpaceStatus;
 use serde_json::{Value, json};
 
-/// A removal that takes less than this many seconds is not worth a word.
+/// A removal lag below this many seconds is not reported.
 const USUAL_LAG_S: u64 = 60;
 
 /// A size such as `1.5 MiB`.

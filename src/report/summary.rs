@@ -45,7 +45,7 @@ pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
 fn versions(rows: &[NodeReport]) -> Option<String> {
     let mut servers: BTreeMap<(u32, &str), Vec<String>> = BTreeMap::new();
     for s in rows.iter().filter_map(NodeReport::fresh) {
-        // 0.1.0 reports no format and knows the first.
+        // Version 0.1.0 reports no format, and supports format 1.
         servers
             .entry((s.known_format.max(1), &s.version))
             .or_default()

@@ -14,7 +14,7 @@ use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 
-/// Messages that are remembered for the answers to them.
+/// Number of messages that are remembered so that replies can quote them.
 const REMEMBERED: usize = 10_000;
 /// Characters of a message that are quoted in others.
 const QUOTED: usize = 60;
@@ -30,7 +30,7 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    /// What the name of a file asks for.
+    /// Chooses the format by the file's extension.
     #[must_use]
     pub(crate) fn of_file(file: &Path) -> Self {
         match file.extension().and_then(|end| end.to_str()) {
@@ -45,7 +45,7 @@ impl Format {
 struct Origin {
     author: String,
     at_ms: u64,
-    /// What it is, in words: the beginning of a text, in quotes.
+    /// A short description, such as the quoted beginning of its text.
     what: String,
 }
 
@@ -77,7 +77,7 @@ impl Transcript {
         Self { format, place: place.to_owned(), known, order }
     }
 
-    /// What comes first. The times are in milliseconds of UNIX time.
+    /// The heading of the transcript. The times are in milliseconds of UNIX time.
     #[must_use]
     pub(crate) fn head(&self, from_ms: u64, to_ms: u64) -> String {
         if self.format != Format::Markdown {
@@ -129,7 +129,7 @@ impl Transcript {
         };
         let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
         let who = match body.kind {
-            // Only its deletion is worth an entry.
+            // A deleted edit or reaction gets no entry; its deletion does.
             KIND_DELETED if body.is_change() => return String::new(),
             _ if of.is_empty() => format!("{author}: "),
             KIND_DELETION => return self.line(run.at_ms, &format!("{author} deleted {of}"), ""),
@@ -161,7 +161,7 @@ impl Transcript {
         self.line(event.at_ms, &format!("[server n{node}{term}] "), &event.text)
     }
 
-    /// A line for people. `who` is written as it is.
+    /// Formats a line of text or Markdown. `who` is not escaped.
     fn line(&self, at_ms: u64, who: &str, text: &str) -> String {
         let lines: Vec<String> = printable_lines(text).map(|line| self.plain(&line)).collect();
         match self.format {
@@ -170,7 +170,7 @@ impl Transcript {
         }
     }
 
-    /// A text that looks the same in this format.
+    /// Escapes a text for this format.
     fn plain(&self, text: &str) -> String {
         if self.format == Format::Markdown { escaped(text) } else { printable(text).into_owned() }
     }
@@ -196,7 +196,7 @@ fn json(object: &impl Serialize) -> String {
     format!("{}\n", printable_json(&text))
 }
 
-/// What others call a message when they refer to it.
+/// A short description of a message, for entries that refer to it.
 fn what(body: &Body) -> String {
     match text_of(body) {
         _ if body.is_deleted() && body.is_change() => "an edit or a reaction".to_owned(),
@@ -209,7 +209,7 @@ fn what(body: &Body) -> String {
     }
 }
 
-/// What happened in a room.
+/// Describes a change of a room.
 fn sentence(by: &str, note: &Body) -> String {
     let by = if by.is_empty() { "an administrator" } else { by };
     match Note::of(note) {
@@ -223,14 +223,14 @@ fn sentence(by: &str, note: &Body) -> String {
     }
 }
 
-/// A text of one line that Markdown shows as it is.
+/// Escapes a line of text for Markdown.
 fn escaped(text: &str) -> String {
     let text = printable(text);
     let mut out = String::with_capacity(text.len());
     let mut before = ' ';
     let mut all = text.chars().peekable();
     while let Some(c) = all.next() {
-        // Within a word, an underscore means nothing.
+        // An underscore within a word is not markup.
         let in_word = before.is_alphanumeric() && all.peek().is_some_and(|c| c.is_alphanumeric());
         if matches!(c, '\\' | '`' | '*' | '[' | ']' | '<' | '~') || (c == '_' && !in_word) {
             out.push('\\');

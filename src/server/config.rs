@@ -33,7 +33,7 @@ pub struct ServerConfig {
     pub founders: Founders,
     /// The ID for a cluster founded by this server; `None`: a random one.
     pub founding_id: Option<ClusterId>,
-    /// Follow the founding, if this server founds the cluster.
+    /// Commands to propose right after the founding, if this server founds the cluster.
     pub first_commands: Vec<crate::chat::command::Command>,
     pub node_id: u32,
     /// All servers, including this one.

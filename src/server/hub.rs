@@ -25,7 +25,7 @@ pub enum Audience {
     LoggingIn(DeviceId),
     /// The same, when a login of the device got this epoch. Its older sessions end.
     Attached(DeviceId, u64),
-    /// None. The device was revoked: its sessions end, and later ones with a smaller epoch, too.
+    /// No session. The device was revoked: its sessions end, as do later ones with a smaller epoch.
     Revoked(DeviceId, u64),
     /// The sessions of these users.
     Users(Arc<Vec<UserId>>),

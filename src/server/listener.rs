@@ -76,7 +76,7 @@ impl ClientListener {
     }
 }
 
-/// What the clients of a listener speak.
+/// The protocol of a listener's clients.
 pub(super) trait Protocol: Clone + Send + Sync + 'static {
     /// Serves a client until it disconnects or the server stops.
     fn serve(

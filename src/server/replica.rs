@@ -183,7 +183,7 @@ impl Replica {
         if kept != Slots::ALL {
             self.reader.recent_sends.note(&writes);
         }
-        // After the hash, which is the same on all servers.
+        // Filtered after hashing, because the hash must be the same on all servers.
         shards::keep(kept, &mut writes, &mut rows);
         Ok(AppliedEntry { index, writes, rows, notes, linked })
     }
@@ -360,7 +360,8 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
                 conversation,
                 first_seq: runs.first().map_or(0, |run| run.first_seq),
                 last_seq: runs.last().map_or(0, crate::chat::message::Run::last_seq),
-                // The client learns from the push where its messages stand in a copy.
+                // In a copy of a room, the client learns the seqs of its own messages from the
+                // push.
                 only: only_device(runs.iter().map(|run| run.device))
                     .filter(|_| !state.is_copy(conversation)),
                 push: None,

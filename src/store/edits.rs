@@ -85,7 +85,7 @@ async fn last_text(
     seqs.sort_unstable();
     for seq in seqs.into_iter().rev() {
         let edit = message_at(store, conversation, seq).await?;
-        // Others can only have tried, with version 0.1.0. An edit that was taken back is none.
+        // Skips deleted edits, and edits by other users, which version 0.1.0 did not refuse.
         let edit = edit.filter(|edit| edit.sender == message.sender && subject(edit) == id);
         if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
             body.data = edit.bodies.into_iter().next().map(|body| body.data).unwrap_or_default();

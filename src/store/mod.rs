@@ -76,7 +76,7 @@ impl From<std::io::Error> for StoreError {
     }
 }
 
-/// What [`Store::find`] has found.
+/// The result of [`Store::find`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Matches {
     /// The messages that match, in order of seq, each as a run of its own.

@@ -121,8 +121,9 @@ impl Removals {
         Self(cuts.collect())
     }
 
-    /// A row of history or exports without what depends on the progress of the removal. That
-    /// includes the texts of edits, whose message may be gone. Exports have their chain of hashes.
+    /// Strips a row of everything that depends on the progress of the removal, including the texts
+    /// of edits, whose message may be gone. Exports are left out then: their hash chain covers
+    /// them.
     ///
     /// # Errors
     /// `Corrupt` if the row cannot be read.

@@ -346,7 +346,7 @@ impl Sample {
     }
 
     /// An entry that sets limits, and removes the messages of each conversation up to the seq that
-    /// `upto` makes of its last one.
+    /// `upto` returns for its last seq.
     pub(super) fn cut(&mut self, upto: impl Fn(ConversationId, u64) -> u64) -> SampleEntry {
         let histories = self.state.histories().map(|(conversation, last, _)| {
             let remove_upto = upto(conversation, last);

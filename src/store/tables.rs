@@ -275,7 +275,7 @@ pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row
         return Ok(rows);
     }
     for index in entries {
-        // An entry lists them under the conversations that stand for other clusters, its last ones.
+        // Exports are indexed under the conversation IDs of links, which sort last in an entry.
         let key = |id| Bound::Included(stored::history_index_key(*index, id));
         let range = (key(ConversationId::of_link(0)), key(ConversationId(u64::MAX)));
         tables.scan(Table::HistoryIndex, range, &mut |key, value| {

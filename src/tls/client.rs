@@ -24,7 +24,7 @@ pub struct KeyChanged {
 }
 
 impl KeyChanged {
-    /// Finds it in an error of [`connect`].
+    /// Extracts this cause from an error of [`connect`].
     #[must_use]
     pub fn of(error: &io::Error) -> Option<Self> {
         match error.get_ref()?.downcast_ref::<rustls::Error>()? {

@@ -31,7 +31,7 @@ impl Origin {
         Pem::new(ORIGIN_TAG, [&self.cluster[..], &self.made.to_be_bytes()].concat())
     }
 
-    /// Finds it among the parts of a file. Keys of an earlier version have none.
+    /// Finds the origin among the PEM blocks of a file. Keys of an earlier version have none.
     pub(super) fn find(parts: &[Pem]) -> Option<Self> {
         let part = parts.iter().find(|part| part.tag() == ORIGIN_TAG)?;
         let (cluster, rest) = part.contents().split_first_chunk()?;

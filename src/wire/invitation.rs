@@ -12,7 +12,7 @@ pub(crate) fn hash(code: &str) -> [u8; 32] {
 /// Length of an invitation's ID. Codes are longer.
 pub(crate) const ID_DIGITS: usize = 12;
 
-/// What administrators call the invitation whose code has this hash.
+/// The ID by which administrators name the invitation whose code has this hash.
 #[must_use]
 pub(crate) fn id(code_hash: [u8; 32]) -> String {
     blake3::Hash::from_bytes(code_hash).to_hex().chars().take(ID_DIGITS).collect()

@@ -409,7 +409,7 @@ pub struct Welcome {
     /// The protocol version to use.
     pub version: u32,
     /// Bits: [`CERTIFIES`], [`SUCCEEDS`], [`COPIES`], [`HAS_ROOMS`], [`HAS_EDITS`], [`HAS_SEARCH`],
-    /// [`HAS_PRESENCE`].
+    /// [`HAS_PRESENCE`], [`HAS_TOKENS`].
     pub features: u64,
     pub cluster: ClusterId,
     pub cluster_name: String,
@@ -602,7 +602,7 @@ pub struct RoomInfo {
     pub version: u64,
     /// The user's role.
     pub role: RoomRole,
-    /// What the user wants to be told.
+    /// The user's notification setting.
     pub notify: Notify,
     /// Seq of the first message that the user may see.
     pub visible_from: u64,

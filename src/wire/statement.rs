@@ -193,7 +193,7 @@ pub struct LastLeader {
     pub cause: Code<Cause>,
 }
 
-/// A server's work and what it costs.
+/// A server's load and resource use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Load {
     /// Processor time of its process, in milliseconds.

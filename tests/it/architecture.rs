@@ -358,7 +358,7 @@ fn the_documents_speak_of_commands_that_exist() {
             let Some(command) = command else { continue };
             seen += 1;
             let command = command.split(['|', '>', '<', '&']).next().unwrap_or("");
-            // As a shell does.
+            // Strips quotes, as a shell does.
             let unquoted = command.split_whitespace().map(|word| word.trim_matches('\''));
             let words = std::iter::once("rustchat").chain(unquoted);
             if let Err(why) = Cli::command().try_get_matches_from(words)

@@ -112,7 +112,7 @@ fn settings_apply_and_their_mistakes_are_named() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();
     bob.send("alice", &["hello"]);
-    // As an editor on Windows saves it.
+    // With a byte order mark and CRLF, as an editor on Windows saves it.
     write_settings(
         &alice,
         "\u{feff}time = \"%H:%M:%S\"\r\nthme = \"dark\"\r\n[keys]\r\nctrl-t\t= \"next-unread\"\r\n",

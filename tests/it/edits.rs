@@ -1,5 +1,4 @@
-//! Messages that are answered, edited, deleted and reacted to. What is deleted is found nowhere any
-//! more.
+//! Replies, edits, deletions and reactions. No copy of a deleted text remains.
 
 use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
 use crate::links::linked;
@@ -132,7 +131,7 @@ fn an_older_client_gets_an_edit_as_a_text() {
     assert_eq!(seq, 2);
 }
 
-/// Also if the other cluster has not pulled the text yet.
+/// This holds even if the other cluster has not pulled the text yet.
 #[test]
 fn a_text_is_deleted_in_the_other_cluster_too() {
     let (mut west, mut east) = linked(Stores::Embedded);

@@ -224,8 +224,8 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
     east.done(&["backup", "verify", &kept]);
 }
 
-/// The line is cut, or swallows everything, while people on both sides write in one room. Nobody
-/// has to wait for the other cluster, and in the end all have read the same.
+/// The link is cut, or drops all traffic, while people on both sides write in one room. Nobody has
+/// to wait for the other cluster, and in the end all have read the same.
 #[test]
 fn a_shared_room_has_one_order_on_both_sides_of_a_line_that_is_cut() {
     let west = Cluster::setup().named("west").start(1);

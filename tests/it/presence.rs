@@ -9,7 +9,7 @@ use rustchat::wire::message::{ClientMsg, PRESENCE, ROOMS, ServerMsg};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Time for changes to be told, also if a dead server must be given up first.
+/// Time for changes to arrive, even if a dead server must time out first.
 const SOON: Duration = Duration::from_secs(30);
 const REQUEST: u32 = 9;
 

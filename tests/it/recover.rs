@@ -181,7 +181,7 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     let sent = carol.send("bob", &["and on it goes"]);
     assert_eq!(sent.len(), 1);
     cluster.same_state();
-    // The new servers have everything: the one that was there before may go.
+    // The new servers have everything, so the recovered one is no longer needed.
     cluster.kill(3);
     cluster.leader();
     assert_eq!(receives(&bob, 1), ["and on it goes"]);
@@ -247,7 +247,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     alice.send("dave", &["kept 4"]);
     live.wait_for(1, SOON);
     cluster.same_state();
-    // What two servers acknowledge without the third is lost with them.
+    // Messages that two servers acknowledge without the third are lost with them.
     cluster.kill(3);
     cluster.leader();
     let lost = alice.send("bob", &["lost 1", "lost 2"]);

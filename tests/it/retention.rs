@@ -1,4 +1,4 @@
-//! Retention and quotas: removed messages are nowhere, and clients that missed them go on.
+//! Retention and quotas: no copy of a removed message remains, and clients that missed it continue.
 
 use crate::edits::change;
 use crate::harness::{
@@ -143,7 +143,7 @@ fn clients_that_were_away_go_on_after_the_cut() {
     carol.say(to, 1, &[SECRET]);
     let outcomes = carol.ack(1).outcomes;
     assert!(matches!(outcomes[0].outcome, Outcome::Committed { .. }));
-    // More than one fetch takes.
+    // More messages than one fetch returns.
     alice.start_sending("bob", &vec![SECRET.to_owned(); 600]).ended(SOON);
     alice.send("bob", &["hello"]);
     keep_one(&cluster);
@@ -242,7 +242,7 @@ fn a_scrub_leaves_deleted_text_in_no_file() {
     cluster.leader();
     admin(&cluster, &["retention"]);
     let (alice, data) = (cluster.person("alice"), cluster.node(1).data.clone());
-    // Long messages lie in files of their own, here with much that stays.
+    // Long messages are stored in separate files. Most of this file's content is kept.
     let long = alice.send("alice", &[&format!("<<{KEY}>> {}", "x".repeat(1500))]);
     alice.send("alice", &[&"hello ".repeat(2000)]);
     admin(&cluster, &["retention", "scrub"]);

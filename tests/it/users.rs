@@ -41,7 +41,7 @@ fn exported(cluster: &Cluster, name: &str) -> Vec<String> {
     texts.map(|line| line["text"].as_str().unwrap().to_owned()).collect()
 }
 
-/// A session that is logged in for certain.
+/// Starts a session, and waits until it is logged in.
 fn online(cluster: &Cluster, person: &Person) -> Talk {
     let sent = cluster.person("carol").send(&person.name, &["ping"]);
     let tail = person.tail();

@@ -3,7 +3,6 @@
 
 use std::fmt::Write as _;
 
-/// One hostile text.
 #[derive(Clone, Debug)]
 pub struct Attack {
     /// What it tries, in one word. No other name begins with this one.

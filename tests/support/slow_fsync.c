@@ -1,9 +1,8 @@
-/* A disk that is slow to sync, for a process that is started with this library preloaded: it waits
-   SLOW_FSYNC_US microseconds before each call that returns when data is on the disk. Without
-   the variable nothing is added. The name has no prefix of the program's, since `rustchat bench`
-   keeps its servers free of whatever begins with that. The embedded store calls fsync and
-   fdatasync; the others are here so that the delay stays true if that changes. A program that is
-   linked statically, or makes system calls by itself, is not slowed. */
+/* An LD_PRELOAD library that simulates a slow disk: it sleeps SLOW_FSYNC_US microseconds before
+   each sync call, or not at all if the variable is unset. The variable has no RUSTCHAT_ prefix,
+   because `rustchat bench` removes such variables for its servers. The embedded store calls fsync
+   and fdatasync; the other calls are covered in case that changes. A program that is linked
+   statically, or makes raw system calls, is not slowed. */
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -22,7 +21,7 @@ __attribute__((constructor)) static void read_delay(void) {
     delay.tv_nsec = us % 1000000 * 1000;
 }
 
-/* The call's own error number stays as it was before. */
+/* Preserves errno. */
 static void wait_for_disk(void) {
     int before = errno;
     struct timespec left = delay;
@@ -31,7 +30,7 @@ static void wait_for_disk(void) {
     errno = before;
 }
 
-/* The function behind this one. Looked up anew each time: beside the delay that is nothing. */
+/* The real function. Looked up on every call, which is negligible next to the delay. */
 #define REAL(type, name, ...) ((type(*)(__VA_ARGS__))dlsym(RTLD_NEXT, name))
 
 int fsync(int fd) {

@@ -1,6 +1,6 @@
-/* A clock that is wrong, for a process that is started with this library preloaded: the file that
-   WRONG_CLOCK names says by how many seconds it is ahead, and one with the process's number behind
-   a dot says it for that process alone. Clocks that nobody can set stay as they are. */
+/* An LD_PRELOAD library that shifts the real-time clock. The file $WRONG_CLOCK holds the seconds by
+   which it is ahead; $WRONG_CLOCK.PID overrides that for one process. Other clocks, such as the
+   monotonic one, are unchanged. */
 
 #define _GNU_SOURCE
 #include <fcntl.h>

@@ -41,9 +41,9 @@ pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
     }
 }
 
-/// Calls a server with a lower node ID, for as long as there is no connection with it, forever.
-/// That server refuses, because it is the one that dials, but it learns this server's address from
-/// the hello and dials there.
+/// Dials a server with a lower node ID whenever there is no connection with it. That server
+/// refuses, because it is the one that dials, but it learns this server's address from the hello
+/// and dials there.
 pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;

@@ -18,8 +18,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
-/// The parameters that are recorded of a request that does not describe itself. Others may be
-/// secret.
+/// The parameters that are recorded if the handler supplies no command line. Others may be secret.
 const RECORDED: [&str; 13] = [
     "order",
     "command",
@@ -36,7 +35,7 @@ const RECORDED: [&str; 13] = [
     "dry_run",
 ];
 
-/// Who sends a request, for the audit trail.
+/// The sender of a request, for the audit trail.
 struct Sender {
     name: String,
     from: IpAddr,

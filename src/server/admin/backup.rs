@@ -13,7 +13,6 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tokio::task::spawn_blocking;
 
-/// The query parameters.
 #[derive(Deserialize)]
 pub(super) struct BackupQuery {
     /// Back up what this server has, even if no majority can confirm that it is current.

@@ -11,7 +11,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// How often the kernel's table is read. It may skip a socket while others come and go.
+/// Attempts to read the kernel's socket table, which may skip a socket while others open and close.
 const TABLE_READS: usize = 3;
 
 /// The connection of a request.
@@ -166,7 +166,7 @@ pub(super) fn refusal_reason(peer: IpAddr, headers: &HeaderMap) -> Option<&'stat
     if !peer.to_canonical().is_loopback() {
         return Some(NOT_LOCAL);
     }
-    // A form needs no permission to post to another site, but names its own.
+    // A form can post to another site without a preflight, but always sends `Origin`.
     if headers.contains_key(header::ORIGIN) {
         return Some("pages in a browser may not give admin commands");
     }

@@ -24,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) enum HandOver {
     /// The server can be removed.
     Done,
-    /// With the progress, for people.
+    /// Slots are still being copied. Holds a description of the progress.
     Moving(String),
 }
 
@@ -57,7 +57,7 @@ pub(super) async fn advance(
         let awaits_plan = is_up && is_first_plan_due(ctx).await;
         let shards = shard_status(ctx);
         let pending = pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id))?;
-        // Also if nothing is pending: no later plan or removal may count on this server.
+        // Renewed even if nothing is pending: no later plan or removal may rely on this server.
         if let Some(own) = shards.server(node_id).filter(|own| own.is_up && !is_renewed) {
             lease(ctx, own.raft_id, ctx.node.now_ms() + LEASE_MS).await?;
             is_renewed = true;
@@ -85,7 +85,7 @@ fn endangered(shards: &ShardStatus, node_id: u32) -> Slots {
     held_by(shards, node_id) - held(shards.up())
 }
 
-/// In any of its data directories.
+/// The slots that a server holds under any of its Raft IDs.
 fn held_by(shards: &ShardStatus, node_id: u32) -> Slots {
     held(shards.servers.iter().filter(|server| server.node_id == node_id))
 }

@@ -23,7 +23,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// Most hooks of a cluster. Their list fits into one answer.
+/// Maximum number of hooks in a cluster, so that their list fits into one answer.
 const HOOKS: usize = 2_000;
 /// Digits of an ID that name a hook.
 const SHORT_ID: usize = 8;
@@ -184,7 +184,7 @@ async fn revoke(ctx: &ServerContext, hook: &str) -> Result<Value, AdminError> {
     Ok(done(&format!("the hook {hook} is revoked")))
 }
 
-/// The one hook with this name, or with an ID that begins so.
+/// The only hook with this name or ID prefix.
 fn find(chat: &Chat, wanted: &str) -> Result<(UserId, DeviceId), AdminError> {
     let bot = UserName::fold(wanted).ok().and_then(|name| Some(chat.user_named(&name)?.id));
     let mut found = chat.hooks().map(|(hook, _)| (hook.user, hook.id)).filter(|(user, id)| {

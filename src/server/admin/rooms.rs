@@ -24,7 +24,6 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::ops::Bound;
 
-/// The query parameters of a list.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ListQuery {
@@ -53,7 +52,7 @@ pub(super) struct CreateRequest {
     private: bool,
     #[serde(default)]
     default: bool,
-    /// Name of a user. Without one, the first who joins becomes the owner.
+    /// Name of a user. If unset, the first user to join becomes the owner.
     owner: Option<String>,
 }
 
@@ -343,7 +342,7 @@ fn check_role(
     Ok(())
 }
 
-/// The same for a room or a user of another cluster.
+/// Like [`check_role`], for a room or a user of another cluster.
 fn check_elsewhere(
     chat: &Chat,
     room: &RoomState,

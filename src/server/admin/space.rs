@@ -22,7 +22,7 @@ use std::cmp::Reverse;
 use std::num::NonZeroU64;
 use std::ops::Bound;
 
-/// Rooms or users in a list, the largest ones. Any other is shown by name.
+/// Lists show this many of the largest rooms or users. Others can be requested by name.
 const LISTED: usize = 200;
 
 /// A limit in a request: a number, `"none"` or `"default"`.
@@ -153,12 +153,12 @@ fn users(chat: &Chat, only: Option<&str>) -> List {
     Ok((rows.collect(), users.len()))
 }
 
-/// What is set for a user, or for the cluster.
+/// The quota that is set for a user, or for the cluster.
 fn own_quota(chat: &Chat, user: Option<UserId>) -> u64 {
     user.and_then(|id| chat.user(id)).map_or(chat.meta().space.quota, |user| user.space.quota)
 }
 
-/// What is set for a room, or for the cluster.
+/// The retention that is set for a room, or for the cluster.
 fn own_retention(chat: &Chat, room: Option<ConversationId>) -> Retention {
     let room = room.and_then(|id| chat.room(id));
     room.map_or(chat.meta().space.retention, |room| room.row.space.retention)

@@ -20,7 +20,7 @@ pub(crate) enum ServerPhase {
     Unavailable(watch::Receiver<Status>),
 }
 
-/// See the module. Cheap to clone.
+/// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct AdminState {
     phase: watch::Receiver<ServerPhase>,

@@ -24,9 +24,10 @@ use std::time::{Duration, Instant};
 const REQUEST_TIME: Duration = Duration::from_secs(5);
 /// An export's answer ends after this many bytes; callers accept 1 MiB.
 const ANSWER_BYTES: usize = 512 * 1024;
-/// Most messages in one read, and so most deletions in one log entry, which delays all others.
+/// Maximum number of messages in one read, and so of deletions in one log entry, which delays all
+/// other entries.
 const BATCH: u64 = 256;
-/// Most bytes in one read.
+/// Maximum bytes in one read.
 const READ_BYTES: usize = 256 * 1024;
 
 /// A walk through all conversations in which a user may have written.
@@ -74,7 +75,7 @@ impl<'a> Scan<'a> {
         Ok(Some((id, runs)))
     }
 
-    /// Where the next request goes on.
+    /// The position at which the next request continues.
     fn next_place(&self) -> Option<String> {
         self.left.front().map(|(id, seq, _)| place(*id, *seq))
     }
@@ -166,7 +167,7 @@ pub(super) async fn erase(
     user: UserId,
     after: Option<&str>,
 ) -> Result<Value, AdminError> {
-    // The messages of a user who cannot be deleted afterwards stay.
+    // Erase nothing if the user could not be deleted afterwards.
     ctx.setup.state.read(|r| match r.state.link_without_renames() {
         Some(_) => Err(refused(&r.state, Refusal::NoRenamesThere)),
         None => Ok(()),

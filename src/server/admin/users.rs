@@ -21,9 +21,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::net::Ipv4Addr;
 
-/// How often a bot is proposed while other new users come first.
+/// Attempts to add a bot. One fails if another new user is applied first.
 const BOT_ATTEMPTS: usize = 8;
-/// Fewest digits that select a device or an invitation, so that a slip selects none.
+/// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;
 
 /// The JSON body of a command.
@@ -165,7 +165,7 @@ fn new_name(name: &str) -> Result<UserName, AdminError> {
     Ok(name)
 }
 
-/// Whether somebody means this ID by what they typed.
+/// Whether `typed` is a long enough prefix of this ID, ignoring case.
 pub(super) fn is_prefix(typed: &str, id: &str) -> bool {
     typed.len() >= SHORTEST_PREFIX && id.starts_with(&typed.to_ascii_lowercase())
 }

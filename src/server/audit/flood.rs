@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(super) const WINDOW: Duration = Duration::from_secs(60);
 /// Records of one user or address in a window, so that it cannot use up the budget.
 const PER_SOURCE: u32 = 10;
-/// What each window adds to the budget. A lasting flood thus writes about 10 MB a day.
+/// Records that each window adds to the budget. A sustained flood thus writes about 10 MB a day.
 const REFILL: u32 = 30;
 /// Sources that are told apart in a window.
 const SOURCES: usize = 4096;

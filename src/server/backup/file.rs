@@ -19,7 +19,6 @@ const TITLE: &[u8] = b"rustchat backup 1\n";
 const SUM: usize = 32;
 const KEY: &str = "rustchat 2026 backup file v1";
 
-/// The kind of a piece.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PieceKind {
     /// Describes the backup.

@@ -163,8 +163,8 @@ impl Merge {
         Ok(self.flush()?)
     }
 
-    /// Continues a backup's state with this server's log. If their holders were behind,
-    /// acknowledged messages are only there. Ends at an entry with another result than it had here.
+    /// Replays this server's log on a backup's state: acknowledged messages are only in the log if
+    /// their holders were behind. Stops at an entry whose hash differs from the stored one.
     fn replay(
         &mut self,
         mut state: State,
@@ -210,7 +210,7 @@ impl Merge {
                 bytes >= limits::SNAPSHOT_PAGE
             });
             for page in pages {
-                // What is not written remains a gap, and `finish` reports it.
+                // Rows that are not written remain a gap, which `finish` reports.
                 wait(adoption.write(conversation, page.to_vec()))?;
             }
         }

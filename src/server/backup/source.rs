@@ -17,7 +17,7 @@ use futures::Stream;
 use std::io;
 use std::sync::Arc;
 
-/// What the store does not know about the backup.
+/// Facts for the backup's header that do not come from the store.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BackupOptions {
     /// When the backup is made, in milliseconds of Unix time.

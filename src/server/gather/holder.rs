@@ -26,7 +26,7 @@ const REQUESTS: usize = 16;
 struct Lease {
     /// Shared with the reads in progress.
     pin: Arc<HistoryPin>,
-    /// No more messages than these were removed before the pin.
+    /// Upper bound of the number of messages that were removed before the pin.
     removed: u64,
     renewed: Instant,
 }
@@ -53,7 +53,8 @@ impl Holder {
         Self { node: ctx.node.clone(), store, state }
     }
 
-    /// The slots that the store holds. It gets a snapshot before the state does, hence the wait.
+    /// The slots that the store holds. Waits for the state, because a snapshot reaches the store
+    /// first.
     pub(crate) async fn held(&self) -> Slots {
         let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
         if self.state.read(|r| r.applied) < stored

@@ -9,7 +9,7 @@ use crate::wire::peer::export::{ExportPage, ExportPlace};
 use crate::wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// All servers are asked this often, because a slot may move to one that was asked already.
+/// Rounds of requests to all servers, because a slot may move to one that was asked already.
 const ROUNDS: usize = 2;
 
 #[derive(Debug, thiserror::Error)]
@@ -53,7 +53,7 @@ struct Cursor {
 pub(crate) struct Merger<H> {
     holders: H,
     slots: Slots,
-    /// Those that have not reached the end.
+    /// The cursors that have not reached the end.
     cursors: Vec<Cursor>,
     /// Rows that some cursor has not passed yet: at most a page for each of the others.
     read: BTreeMap<ExportPlace, Vec<Row>>,

@@ -1,4 +1,4 @@
-//! Gives each snapshot the history that its receiver keeps, wherever that lies.
+//! Gathers the history for a snapshot: the receiver's slots, from whichever servers hold them.
 
 use super::{GatherError, Holder, Merger, Pinned, View};
 use crate::chat::shards::{ShardMap, Slots};
@@ -29,7 +29,7 @@ impl SnapshotSource for Snapshots {
     async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError> {
         let ctx = self.0.upgrade().ok_or_else(stopped)?;
         let is_voter = ctx.status().members.iter().any(|one| one.raft_id == target && one.voter);
-        // Before the first plan it would get all history, for which it may have no room.
+        // Before the first plan a learner would get all history, which may not fit on its disk.
         if !is_voter && shards::is_first_plan_due(&ctx).await {
             return Err(SourceError::NotNow("the history is about to be sharded".into()));
         }

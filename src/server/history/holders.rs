@@ -13,15 +13,15 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// A page is asked of the next server, too, after this many times what pages usually take, within
-/// these bounds. A fixed delay would multiply the reads of a cluster that is merely busy.
+/// A read is hedged to the next server after this multiple of the usual latency, within these
+/// bounds. A fixed delay would multiply the reads of a cluster that is merely busy.
 const HEDGE_FACTOR: u32 = 3;
 const HEDGE_MIN: Duration = Duration::from_millis(3);
 const HEDGE_MAX: Duration = Duration::from_millis(200);
-/// The usual time is an average over about this many pages.
+/// The usual latency is an average over about this many pages.
 const SMOOTHING: u32 = 8;
-/// A server that was overtaken is asked last for this long. If it is frozen, its connection has
-/// ended by then (`limits::PEER_SILENCE`).
+/// A server that lost to a hedged read is asked last for this long. If it is frozen, its connection
+/// has ended by then (`limits::PEER_SILENCE`).
 const AVOID_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -74,7 +74,8 @@ impl Timings {
     /// the messages already, or hold it by now.
     fn order(&self, map: &ShardMap, slot: Slot, mut up: Vec<(u32, u64)>, now: Instant) -> Vec<u32> {
         up.retain(|(_, raft_id)| map.kept_by(*raft_id).contains(slot));
-        // Spreads the slots over their holders, and reads each from the same one's cache.
+        // Spreads the slots over their holders. A slot always starts at the same holder, whose
+        // cache is warm.
         let first = usize::from(slot) % up.len().max(1);
         up.rotate_left(first);
         up.sort_by_key(|(node_id, raft_id)| {

@@ -1,5 +1,5 @@
-//! Reads the whole history: from the own store what this server holds, the rest from servers that
-//! hold it. Edits need no such reader, because every server stores all of them.
+//! Reads the whole history: this server's slots from the local store, the others from their
+//! holders. Edits need no such reader, because every server stores all of them.
 
 mod holders;
 mod pages;
@@ -216,13 +216,13 @@ impl History {
         HistoryRequest { applied: self.state.read(|r| r.applied), read }
     }
 
-    /// Waits until the own store has this log entry.
+    /// Waits until the local store has this log entry.
     async fn catch_up(&self, index: u64) -> Result<(), HistoryError> {
         let is_applied = self.holders()?.node.wait_applied(index, CATCH_UP).await;
         is_applied.then_some(()).ok_or(HistoryError::NoHolder)
     }
 
-    /// Answers a request from the own store, whatever it holds.
+    /// Answers a request from the local store, whichever slots it holds.
     async fn read_here(&self, request: &HistoryRequest) -> Result<HistoryAnswer, HistoryError> {
         self.catch_up(request.applied).await?;
         loop {

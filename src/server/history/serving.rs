@@ -52,7 +52,7 @@ async fn handle(history: History, peer: PeerRequest, threads: Arc<Semaphore>) {
     if !matches!(request.read, Read::Find(..)) {
         return answer(&history, &request, peer).await;
     }
-    // Before the thread, which a shutdown has to wait for.
+    // Catch up before spawning the thread, because a shutdown has to wait for it.
     let Ok(()) = history.catch_up(request.applied).await else { return };
     let Ok(permit) = threads.acquire_owned().await else { return };
     let runtime = Handle::current();

@@ -23,13 +23,14 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 use tokio_util::task::TaskTracker;
 
-/// Connections that count for no address: in an outage, one sender opens hundreds at once.
+/// Connections exempt from the per-address limit: in an outage, one sender opens hundreds at once.
 const SPARE_CONNECTIONS: usize = 256;
 /// Requests with a valid URL. Further ones get 503.
 const REQUESTS: usize = 512;
 /// Memory for the bodies of all requests.
 const BODIES_BYTES: usize = 32 * 1024 * 1024;
-/// Posts on their way into the log. Those of all servers must be fewer than a hook remembers.
+/// Posts on their way into the log. The total of all servers must stay below the number of posts
+/// that a hook remembers.
 const POSTS: usize = 32;
 /// The read buffer of a connection, and so the longest header.
 const HEADER_BYTES: usize = 16 * 1024;
@@ -84,7 +85,7 @@ pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, ta
     });
     rejection::register_metrics();
     while let Some((stream, peer)) = stop.run_until_cancelled(hooks.listener.accept()).await {
-        // Spare ones first, because taking a fair one may evict another connection.
+        // Try a spare slot first, because taking a fair one may evict another connection.
         let slot = Arc::clone(&spare).try_acquire_owned().map(|_permit| Slot::Spare { _permit });
         let Some(slot) = slot.ok().or_else(|| fair.acquire(peer.ip()).map(Slot::Fair)) else {
             continue;

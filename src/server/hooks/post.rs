@@ -13,14 +13,14 @@ use crate::wire::log;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep_until, timeout};
 
-/// How long an event counts as known: Alertmanager retries for its `group_interval`, by default
-/// this long.
+/// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
+/// long.
 const EVENT_WINDOW: Duration = Duration::from_secs(300);
-/// How long the same words count as a copy. A job that runs every minute shows every time.
+/// Deduplication window for identical texts. A job that runs every minute is posted every time.
 const WORDS_WINDOW: Duration = Duration::from_secs(50);
 /// Outlasts an election, and is shorter than the timeouts of senders.
 const COMMIT_TIME: Duration = Duration::from_secs(5);
-/// Time for a quorum read. Less than a connection has to show a valid URL.
+/// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
 const READ_TIME: Duration = Duration::from_secs(3);
 /// A post that is not applied after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_millis(500);

@@ -1,5 +1,6 @@
-//! The answers to webhook requests. Alertmanager repeats a request only after a 5xx, so everything
-//! that passes is a 503, never a 429. In Slack's format it takes any text but `ok` for a failure.
+//! The answers to webhook requests. Alertmanager retries a request only after a 5xx, so every
+//! temporary failure is a 503, never a 429. In Slack's format it treats any body but `ok` as a
+//! failure.
 
 use crate::chat::refusal::Refusal;
 use axum::http::{StatusCode, header};

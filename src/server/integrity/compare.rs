@@ -9,7 +9,7 @@ use std::io;
 
 /// The history is compared in this many ranges of log entries, which locates a difference.
 const RANGES: u64 = 16;
-/// How often a range is read before it is left out, because its messages keep being removed.
+/// Attempts to read a range before it is skipped because its messages keep being removed.
 const ROUNDS: usize = 8;
 
 pub(crate) trait Servers: Sync {

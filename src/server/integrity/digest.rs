@@ -31,7 +31,7 @@ const HISTORY: &str = "messages";
 const KEPT: usize = 16;
 /// Time for a server to reach the marked entry.
 const CATCH_UP: Duration = Duration::from_secs(20);
-/// The marker is submitted this often, and looked for this many times after each.
+/// Attempts to submit the marker, and polls for it after each attempt.
 const SUBMISSIONS: usize = 5;
 const POLLS: usize = 150;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -99,7 +99,7 @@ pub(crate) async fn mark_log(ctx: &ServerContext) -> Option<u64> {
     None
 }
 
-/// Hashes the state in memory and in the store. Apply must stand still, with this rolling hash.
+/// Hashes the state in memory and in the store. Apply must be paused at this rolling hash.
 pub(crate) async fn capture(reader: &StateReader, store: &dyn Store, hash: [u8; 32]) {
     let index = reader.read(|r| r.applied);
     let digests = of_state(reader.clone(), store, hash).await.map_err(|why| why.to_string());

@@ -68,7 +68,7 @@ impl Bridge {
     }
 
     fn advance_session(&mut self, mailbox: &mut Mailbox, now: Instant) -> bool {
-        // In this order: if the mailbox turns out to be empty, nothing up to `known` was dropped.
+        // Check the flag first: an empty mailbox then means that nothing up to `known` was dropped.
         if mailbox.take_behind() {
             self.note_scan();
             self.session.on_behind(now);

@@ -16,7 +16,7 @@ use std::ops::Bound;
 
 /// Seqs that are read at a time.
 const STEP: u64 = 64;
-/// Most seqs that are read for one page, however few of them the client is shown.
+/// Maximum number of seqs read for one page, however few of them the client is shown.
 const PAGE_SEQS: u64 = 65_536;
 /// How far back the note about an invitation or removal is looked for.
 const NOTE_SEQS: u64 = 256;

@@ -18,7 +18,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 type Reader = (UserId, ConversationId);
 
-/// What is not applied yet. Cheap to clone.
+/// Positions and read times that are not applied yet. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) struct Positions(Arc<Mutex<Unapplied>>);
 
@@ -76,7 +76,8 @@ impl Unapplied {
         let parts = positions.chunks(limits::MARKS_PER_COMMAND);
         let mut commands: Vec<_> =
             parts.map(|part| AccountCommand::Replayed(part.to_vec())).collect();
-        // Only once more: the state may drop a read time, and the read marker has moved as well.
+        // Read times are resubmitted only once: the state may drop them, and the read marker has
+        // moved as well.
         for ((user, conversation), at_ms) in std::mem::take(&mut self.read_times) {
             if state.read_time(user, conversation) < Some(at_ms) {
                 commands.push(AccountCommand::ReadTime { user, conversation, at_ms });

@@ -34,7 +34,7 @@ struct IrcTask {
     reading: Option<BoxFuture<'static, Result<QueryResult, StoreError>>>,
     /// TLS may hold bytes that it has taken.
     unflushed: bool,
-    /// When the client last took bytes, and when it last had all.
+    /// When the client last accepted bytes, and when the output was last empty.
     taken: Instant,
     drained: Instant,
 }
@@ -106,7 +106,7 @@ impl IrcTask {
                 () = stop.cancelled() => self.bridge.session.on_shutdown(),
                 why = evicted(self.driver.permits.before_login.as_ref()) => match why {
                     Eviction::TooSlow => self.bridge.translator.on_message(why.message()),
-                    // It is not waited for, since its slot is already in use.
+                    // An evicted client is not waited for, since its slot is already in use.
                     Eviction::Displaced => return Err(io::ErrorKind::ConnectionAborted.into()),
                 },
                 // After an error, the lines that have arrived are still executed.

@@ -13,10 +13,10 @@ use std::time::Instant;
 /// Conversations that are looked at in one read of the state.
 const PAGE: usize = 256;
 
-/// What a part of a user's conversations says.
+/// The audience from one page of a user's conversations.
 #[derive(Debug, Default)]
 struct Audience {
-    /// Who is told about the user.
+    /// The users to notify.
     users: BTreeSet<UserId>,
     large_rooms: Vec<ConversationId>,
     /// The last conversation of this part; `None` after the end.
@@ -59,8 +59,8 @@ pub(super) fn tell_user(ctx: &ServerContext, user: UserId, online: bool) {
     }
 }
 
-/// Those who are told that a user is writing in a conversation: nobody in larger rooms, or if the
-/// user is not a member.
+/// The users who are told that a user is writing in a conversation: nobody in larger rooms, or if
+/// the user is not a member.
 #[must_use]
 pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId> {
     let members: &[UserId] = match state.listed(user, conversation) {

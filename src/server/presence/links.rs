@@ -51,7 +51,7 @@ pub(crate) fn for_link(ctx: &ServerContext, link: &Link) -> LinkPresence {
     answer
 }
 
-/// Handles the answer of another cluster. It can speak only for its own users.
+/// Handles the answer of another cluster, which may report only its own users.
 pub(crate) fn on_link(ctx: &ServerContext, link: &Link, presence: &LinkPresence) {
     let writers: Vec<Writer> = ctx.setup.state.read(|r| {
         let valid =

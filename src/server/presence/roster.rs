@@ -52,13 +52,13 @@ impl Reason {
 /// Another server of the cluster.
 #[derive(Debug)]
 struct Server {
-    /// Who is online there.
+    /// The users who are online there.
     list: UserList,
-    /// Those in `list` whom a whole list that is arriving has not named yet.
+    /// Users in `list` that the full list being received has not named yet.
     unconfirmed: BTreeSet<UserId>,
-    /// Users whose changes here it has not been told.
+    /// Users whose local changes have not been sent to it yet.
     untold: BTreeSet<UserId>,
-    /// Writers here of whom it has not been told.
+    /// Local writers that have not been sent to it yet.
     writers: BTreeSet<Writer>,
     /// The next message to it begins the whole list.
     all: bool,
@@ -147,13 +147,13 @@ pub(super) struct Roster {
     /// The same users, as the other servers are told.
     list: UserList,
     servers: BTreeMap<u32, Server>,
-    /// Users whose state is another one than the sessions were told.
+    /// Users whose state differs from what the sessions were last told.
     changed: BTreeSet<UserId>,
     /// Until when somebody counts as writing.
     writing: BTreeMap<Writer, Instant>,
     /// Writers of whom the sessions were not told.
     writers: BTreeSet<Writer>,
-    /// When to look next for what is over.
+    /// When to check for expired entries next.
     sweep: Option<Instant>,
 }
 
@@ -217,7 +217,7 @@ impl Roster {
 
     /// Handles that a user came online at a server, or went offline there.
     fn on_changed(&mut self, user: UserId, node_id: u32) {
-        // Two changes make none.
+        // Two changes cancel out.
         if !self.is_elsewhere(user, node_id) && !self.changed.remove(&user) {
             self.changed.insert(user);
         }
@@ -254,7 +254,7 @@ impl Roster {
             server.untold.clone_from(&own.users);
         }
         if message.all {
-            // It may have started again, without our list: the checksum tells.
+            // It may have restarted and lost our list, which the checksum reveals.
             server.check = now;
         }
         let changed = server.on_message(&message);
@@ -262,7 +262,7 @@ impl Roster {
         message.writing.into_iter().for_each(|writer| self.note_writer(writer, now));
     }
 
-    /// Notes which servers are connected and know such messages, and drops what is over.
+    /// Notes which servers are connected and support presence, and drops expired entries.
     pub(super) fn on_tick(&mut self, connected: &BTreeSet<u32>, now: Instant) {
         let own = &self.list;
         for node_id in connected {
@@ -303,7 +303,7 @@ impl Roster {
         due.map(|(node_id, server)| (*node_id, server.message(own, now))).collect()
     }
 
-    /// Handles that a message could not be sent: its news go with the next one.
+    /// Handles a failed send: the changes go out with the next message.
     pub(super) fn on_not_sent(&mut self, node_id: u32, message: PeerPresence) {
         let Some(server) = self.servers.get_mut(&node_id) else { return };
         server.all |= message.all;

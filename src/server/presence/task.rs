@@ -1,4 +1,5 @@
-//! Tells the other servers and the sessions here who is online, and handles what others tell.
+//! Sends presence to the other servers and to local sessions, and handles the other servers'
+//! messages.
 
 use super::{Receiver, audience};
 use crate::server::context::ServerContext;

@@ -253,7 +253,7 @@ fn users_of_a_linked_cluster_are_those_of_its_last_answer() {
     let theirs = |number| UserId { cluster: ClusterId([8; 16]), number };
     let is_theirs = |user: UserId| user.cluster == ClusterId([8; 16]);
     pair.one.enter(user(1));
-    // It cannot speak for users of this cluster.
+    // A linked cluster cannot report users of this cluster.
     let answer = BTreeSet::from([theirs(1), theirs(2), user(5)]);
     pair.one.on_link(is_theirs, &answer, pair.now);
     pair.run(3);

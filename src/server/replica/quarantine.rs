@@ -1,6 +1,6 @@
 //! Agrees with the other servers to leave out the commands of an entry that none can apply. The log
-//! cannot carry that decision, since apply stands at the entry. So the servers compare the hashes
-//! that they would have after it.
+//! cannot carry that decision, since apply is blocked at the entry. So the servers compare the
+//! hashes that they would have after it.
 
 use crate::raft::types::EventKind;
 use crate::raft::{PeerRequest, Topic};

@@ -40,7 +40,7 @@ pub(in crate::server) struct Finder {
     order: SearchOrder,
     probe: Probe,
     state: StateReader,
-    /// By a time after which they have no message that was not searched.
+    /// Keyed by an upper bound of the time of their unsearched messages.
     places: BTreeMap<(u64, ConversationId), SearchCursor>,
     /// Results that wait, the newest first.
     found: Vec<Run>,
@@ -112,7 +112,7 @@ impl Finder {
         }
         let from = first.max((place.to + 1).saturating_sub(place.step));
         let found = reader.find(id, (from, place.to), &self.probe)?;
-        // Nothing else makes sure that the search gets on.
+        // Only this clamp guarantees that the search makes progress.
         let from = found.from.clamp(from, place.to);
         self.searched += place.to + 1 - from;
         self.add(found.runs, first);
@@ -124,8 +124,8 @@ impl Finder {
         Ok(true)
     }
 
-    /// Seq of the last message of a place that is old enough. In short conversations each message
-    /// is looked at instead.
+    /// Seq of the last message of a conversation that is old enough. In short conversations each
+    /// message is checked instead.
     fn last_wanted(
         &self,
         reader: &Reader,
@@ -145,7 +145,7 @@ impl Finder {
             match reader.time_of(id, middle) {
                 Ok(Some(at_ms)) if at_ms < before_ms => low = middle + 1,
                 Ok(_) => high = middle,
-                // All that may be old enough is searched.
+                // Without the time, search every message that may be old enough.
                 Err(HistoryError::NoHolder) => low = high,
                 Err(HistoryError::Store(error)) => return Err(error),
             }

@@ -57,7 +57,7 @@ impl Reader {
         Ok(Matches { runs, ..found })
     }
 
-    /// The own store has all edits, but the messages that they change may be elsewhere.
+    /// The local store has all edits, but the messages that they change may be elsewhere.
     async fn with_last_texts(
         &self,
         found: Vec<Run>,

@@ -1,4 +1,4 @@
-//! What a session has for the audit trail. Its driver adds where the client is.
+//! A session's login attempts, for the audit trail. Its driver adds the client's address.
 
 use super::Session;
 use crate::chat::name::UserName;

@@ -161,7 +161,7 @@ impl Delivery {
         self.place(row.id, start.max(hidden), row.last_seq);
         let Some(place) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
         if row.original.is_some() {
-            // The client learns from the push where its messages stand.
+            // The client learns the seqs of its own messages from the push.
             place.echo = u64::MAX;
         }
         // The user may have left and joined again without this session noticing.

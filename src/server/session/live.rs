@@ -105,7 +105,7 @@ impl Session {
         self.begin_presence(now);
     }
 
-    /// Tells what became of messages that were accepted for rooms of other clusters.
+    /// Sends the outcomes of messages that were accepted for rooms of other clusters.
     pub(super) fn tell_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: u64) {
         let last = |run: &OutcomeRun| run.first_number + u64::from(run.count) - 1;
         // Clients that do not know rooms could not read it.
@@ -162,7 +162,8 @@ impl Session {
         if runs.iter().any(bad) {
             return self.reject("a run has an invalid group or number");
         }
-        // Such bodies would be messages as any other, and change their meaning later.
+        // In an older format, changes would be stored as ordinary messages, and get another meaning
+        // after the upgrade.
         let has_changes = runs.iter().any(|run| run.bodies.iter().any(Body::is_change));
         if has_changes && self.setup.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
             let (refusal, text) = (Refusal::NoEditsYet, Refusal::NoEditsYet.to_string());

@@ -368,7 +368,7 @@ impl Session {
             Event::Unplaced { first_number, count, refusal, .. } => {
                 let count = u32::try_from(count).unwrap_or(u32::MAX);
                 let outcome = Outcome::Refused(refusal);
-                // First that they were accepted.
+                // Acknowledge their acceptance before the refusal.
                 self.pump(now);
                 self.tell_unplaced(vec![OutcomeRun { first_number, count, outcome }], index);
             }

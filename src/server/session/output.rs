@@ -65,7 +65,6 @@ pub(crate) enum PeerKind {
     Operator,
 }
 
-/// A query of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Query {
     /// Which server the client should use.
@@ -167,7 +166,6 @@ pub(crate) enum PasswordChange {
     },
 }
 
-/// The answer to a query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum QueryResult {
     /// To `Destination`: the server to use, with its address if it is another one.
@@ -196,7 +194,7 @@ pub(crate) enum QueryResult {
     /// To `Outcomes`: the outcomes in order, the last number they cover (below `from`: none), and
     /// the applied index.
     Outcomes(Result<(Vec<OutcomeRun>, u64, u64), Failure>),
-    /// To `History`, `Message`, `Certify` and `Lookup`: the encoded message to send.
+    /// To `History`, `Message`, `Certify`, `IrcAccess` and `Lookup`: the encoded message to send.
     Request(Bytes),
     /// To `History` and `Message`: no server that holds the messages answers.
     NoHolder { request: u32 },

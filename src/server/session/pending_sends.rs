@@ -268,7 +268,7 @@ impl PendingSends {
 
     fn request_outcomes(&mut self, from: u64, to: u64) {
         match self.answers.back_mut() {
-            // The front answer may be in a lookup with its current bounds.
+            // Not extended during a lookup, which may be using its current bounds.
             Some(PendingAck::Lookup { to: last, .. }) if *last + 1 == from && !self.asked => {
                 *last = to
             }
@@ -438,7 +438,7 @@ fn joined(a: OutcomeRun, b: OutcomeRun) -> Option<OutcomeRun> {
     (same && follows).then_some(OutcomeRun { count, ..a })
 }
 
-/// What became of the messages in `from..=to` that have no place in a room of another cluster.
+/// The outcomes of the messages in `from..=to` that another cluster has not posted in its room.
 #[must_use]
 pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
     let part = |u: &Unplaced| {

@@ -236,7 +236,7 @@ async fn kept_page(
     wanted: PageRequest,
 ) -> Result<(Vec<Bytes>, u64), HistoryError> {
     let read = page(history, wanted).await;
-    // Only now, because messages may have been removed during the read.
+    // Checked after the read, because messages may have been removed during it.
     let removed = state.read(|r| r.state.removed_upto(wanted.conversation));
     if removed < wanted.from {
         return read;
@@ -264,8 +264,8 @@ fn unplaced_outcome(state: &StateReader, device: DeviceId, number: u64) -> Optio
     state.read(|r| session::unplaced(r.state.sent(device, 0)?, number, number).pop())
 }
 
-/// The outcome of a message if a lookup that begins now does not find it, although it has a place.
-/// `None` unless the cluster has lost history.
+/// The outcome to report if a lookup that begins now does not find a message that has a seq. `None`
+/// unless the cluster has lost history.
 fn lost_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
     let has_losses = state.read(|r| !r.state.shards().incomplete.is_empty());
     let outcome = Outcome::Refused(Refusal::MessageLost);
@@ -322,7 +322,7 @@ pub(in crate::server) async fn outcomes(
         let if_missing = lost_outcome(state, device, next);
         let found = history.sent_index(device, 0, next).await;
         let Ok(Some(found)) = found else {
-            // Read only now: a message that has got its place is in the store soon.
+            // Read the state after the lookup: a message that has got its seq is in the store soon.
             let run = match (unplaced_outcome(state, device, next), found) {
                 (Some(run), _) => Some(run),
                 (None, Ok(_)) => removed_outcome(state, device, next).or(if_missing),

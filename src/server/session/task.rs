@@ -406,7 +406,7 @@ impl SessionTask {
     }
 
     fn start_search(&mut self, order: SearchOrder) {
-        // The one before it ends first.
+        // End the previous search first.
         self.search = None;
         let request = order.request;
         let (history, state) = (self.ctx.history.clone(), self.ctx.setup.state.clone());

@@ -128,7 +128,7 @@ pub(super) fn server_with_log(ctx: &ServerContext, index: u64) -> Option<u32> {
     let voters = survey.members.values().filter(|member| member.is_voter && member.is_current);
     let with_log = voters.filter_map(|voter| voter.answer).filter(|answer| answer.purged <= index);
     let node_ids = with_log.map(|answer| node_id_of(answer.raft_id));
-    // Any of them, since one may be unable to lead.
+    // Chosen at random, since a particular one may be unable to lead.
     node_ids.filter(|id| *id != ctx.setup.node_id).choose(&mut rand::rng())
 }
 

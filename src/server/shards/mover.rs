@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 /// Small, so that a page delays neither the disk nor the connection noticeably.
 const PAGE_BYTES: usize = 256 << 10;
-/// What a step counts against the rate in addition to its messages, in bytes.
+/// Fixed cost of a step for the rate limit, in addition to its messages, in bytes.
 const STEP_COST: u64 = 512;
 /// Dropping is this many times faster than copying, since it only reads the messages.
 const DROP_SPEEDUP: u64 = 8;

@@ -1,4 +1,5 @@
-//! Decides on the leader where the history shall lie, and when surplus copies may go. Without I/O.
+//! Decides on the leader which servers hold which slots, and when surplus copies are released.
+//! Sans-IO.
 
 use super::rendezvous;
 use super::survey::{Member, Survey};
@@ -68,7 +69,7 @@ fn may_join(survey: &Survey, raft_id: u64, member: &Member) -> bool {
     member.answer.is_some() && (member.is_voter || member.is_current) && !has_predecessor
 }
 
-/// The servers that get slots. The history has to lie somewhere, so there are fallbacks.
+/// The servers that get slots, with fallbacks, because some server must hold the history.
 fn chosen(servers: &[Holder]) -> Vec<Holder> {
     let rank = |one: &Holder| (one.leaving_until_ms != 0, one.capacity == 0, one.is_away);
     let best = servers.iter().map(rank).min();

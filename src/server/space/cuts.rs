@@ -20,7 +20,7 @@ const PAGE_BYTES: usize = 32 << 10;
 /// A conversation is cut once a message is too old by a hundredth of the age, or by this many
 /// milliseconds. Else each message would get a log entry of its own.
 const AGE_SLACK_MS: u64 = 3_600_000;
-/// For the same reason a cut by size frees this part of the limit.
+/// For the same reason, a cut by size frees the limit divided by this.
 const SIZE_SLACK: u64 = 20;
 
 /// What the planner needs of the state.
@@ -168,7 +168,7 @@ pub(in crate::server) struct Plan {
     pub messages: u64,
     /// Some messages could not be read, and may be beyond a limit, too.
     pub is_partial: bool,
-    /// If a size removes messages: the conversations that are cut, each with its last seq.
+    /// If a size limit removes messages: the conversations that are cut, each with its last seq.
     pub(super) by_size: BTreeMap<ConversationId, u64>,
     version: u64,
     histories: BTreeMap<ConversationId, HistoryAdjustment>,
@@ -238,7 +238,7 @@ impl Planner {
         }
         let mut plan = Plan { version: limits.version, ..Plan::default() };
         let mut has_sizes = false;
-        // What goes by age or by a room's size counts for the cluster's size, so it goes first.
+        // Cuts by age or by a room's size come first, because they also reduce the cluster's size.
         for is_for_all in [false, true] {
             let mut queue = std::mem::take(&mut by_time);
             while let Some((at_ms, id)) = queue.pop_first().filter(|_| !plan.is_full()) {

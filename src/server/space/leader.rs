@@ -92,7 +92,8 @@ impl Leader<'_> {
         Ok((plan.messages > 0 && !self.may_be_too_deep(&plan).await?).then_some(plan))
     }
 
-    /// A message that was deleted while the plan was made has freed nothing in it.
+    /// Whether the plan may cut too much: it does not count the space that was freed by deletions
+    /// while it was made.
     async fn may_be_too_deep(&self, plan: &Plan) -> Result<bool, HistoryError> {
         let ctx = self.ctx;
         if plan.by_size.is_empty() {

@@ -13,7 +13,6 @@ use crate::chat::state::State;
 use crate::server::history::HistoryError;
 use std::collections::BTreeMap;
 
-/// The counts of a state.
 pub(super) struct Counts {
     pub cluster: ClusterSpace,
     histories: Vec<(ConversationId, u64, HistorySpace)>,

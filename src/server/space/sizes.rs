@@ -1,5 +1,5 @@
-//! The bytes that each conversation has at least. The state's counts include what was deleted since
-//! the last count began, and a cut by them would remove other messages in its place.
+//! Lower bounds of the conversations' sizes. The state's counts include messages deleted since the
+//! last count began, so a cut based on them would remove too much.
 
 use super::Limits;
 use super::pages::{Pages, visit};
@@ -9,12 +9,12 @@ use crate::chat::space::{Adjustment, counted_bytes};
 use crate::server::history::HistoryError;
 use std::collections::BTreeMap;
 
-/// What was read of a conversation.
+/// Byte counts of the messages that were read from a conversation.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Size {
     pub bytes: u64,
     last_seq: u64,
-    /// A deletion frees at most the largest message, and all of them together the edits besides.
+    /// Each deletion frees at most `largest` bytes; all together free at most `edits` bytes more.
     largest: u64,
     edits: u64,
 }

@@ -125,7 +125,7 @@ impl World {
         sizes
     }
 
-    /// What the leader and the store do. The cut arrives twice.
+    /// Runs one round of the leader and the store. The cut is applied twice.
     fn round(&mut self) {
         if let Some(counts) = Counts::if_stale(&self.state) {
             self.recount(counts);

@@ -143,7 +143,7 @@ fn name(state: &State, user: crate::chat::ids::UserId) -> String {
 }
 
 pub(super) fn run(out: &mut dyn Out, state: &State, run: &Run, applied: bool) -> io::Result<()> {
-    // Administrators are no users.
+    // Sender 0 is an administrator, not a user.
     let from = if run.sender.number == 0 { "-".to_owned() } else { name(state, run.sender) };
     for (body, offset) in run.bodies.iter().zip(0..) {
         let seq = if applied { (run.first_seq + offset).to_string() } else { "-".to_owned() };

@@ -146,7 +146,7 @@ impl<'a> Draft<'a> {
             }
             Some((row.index, id, !run.sender_name.is_empty()))
         });
-        // Also if it had no content: a snapshot may have read its export before the deletion.
+        // Even if it had no content: a snapshot may have read its export before the deletion.
         if let Some((index, id, in_room)) = cleared {
             self.clear_exports(index, &[id]);
             self.written.extend(in_room.then_some(id));

@@ -154,8 +154,8 @@ impl GuardShared {
         }
     }
 
-    /// Writes the current marks. Locks the file first, so that newer marks are never overwritten by
-    /// older ones.
+    /// Writes the current promises. Locks the file first, so that newer ones are never overwritten
+    /// by older ones.
     fn write(&self) -> Result<(), StoreError> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let promises = {

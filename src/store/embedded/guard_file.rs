@@ -37,7 +37,7 @@ pub(super) struct LogPromises {
 }
 
 impl LogPromises {
-    /// The marks of an empty log.
+    /// The promises of an empty log.
     pub(super) fn fresh(identity: &Identity) -> Self {
         let mut promises = Self::default();
         promises.set_identity(identity);
@@ -158,7 +158,7 @@ impl SlotFile {
         Ok(bytes.chunks(SLOT).take(2).filter_map(read_slot).max_by_key(|(sequence, _)| *sequence))
     }
 
-    /// Writes the marks into the older slot and syncs it.
+    /// Writes the promises into the older slot and syncs it.
     pub(super) fn write(&mut self, promises: &LogPromises) -> io::Result<()> {
         self.sequence += 1;
         let mut slot = Vec::with_capacity(SLOT);

@@ -36,7 +36,7 @@ pub(super) fn compact(
 
 /// Lets `fjall` forget old versions of rows and delete old files, which it does with each flush.
 pub(super) fn release(state: &Keyspace) -> Result<(), StoreError> {
-    // It keeps what the last write has replaced.
+    // Dummy writes, because `fjall` keeps the versions that the last write has replaced.
     state.insert(SCRATCH, SCRATCH).map_err(failed)?;
     state.remove(SCRATCH).map_err(failed)?;
     flush(state)

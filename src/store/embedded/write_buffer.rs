@@ -44,7 +44,6 @@ struct BufferInner {
     error: Option<StoreError>,
 }
 
-/// The write buffer; see the module documentation.
 pub(super) struct WriteBuffer {
     inner: Mutex<BufferInner>,
     /// Wakes the writer.

@@ -69,7 +69,7 @@ pub(super) fn documents_in<'a>(
                     document
                 }
                 Export::Room(room) | Export::DeletedInRoom { room, .. } => {
-                    // The messages are readable where they stand in the room.
+                    // Left encoded: people can read these messages in the room's history.
                     let mut document =
                         doc! { "what": ROOM, "room": room.room.to_string(), "data": data(item) };
                     if let Some(run) = item.written() {

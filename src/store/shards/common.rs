@@ -1,4 +1,4 @@
-//! Finds the rows that lie on every server. Each server needs all edits and deletions. It also has
+//! Finds the rows that every server stores. Each server needs all edits and deletions. It also has
 //! all exports, which a deletion or retention finds only through the row of their message.
 
 use crate::chat::ids::{DeviceId, Group, MessageId};
@@ -91,7 +91,7 @@ impl Exported {
         }
     }
 
-    /// Whether the row with these runs lies on every server.
+    /// Whether every server stores the row with these runs.
     pub(super) fn is_common(&self, runs: &[Run]) -> bool {
         has_changes(runs) || runs.iter().any(|run| self.0.contains(&start(run)))
     }

@@ -105,7 +105,6 @@ pub struct Exports {
     pub last: u64,
 }
 
-/// A refusal with its details.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkRefused {
     pub reason: LinkReason,

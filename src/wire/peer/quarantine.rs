@@ -3,7 +3,7 @@
 use crate::wire::{WireError, convert, pb};
 use bytes::Bytes;
 
-/// What a server makes of an entry, with the rolling hash after it.
+/// A server's result for an entry, with the rolling hash after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EntryResult {
     /// The server has not reached the entry, or has passed it with a snapshot.

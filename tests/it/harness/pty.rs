@@ -66,7 +66,7 @@ impl Terminal {
         for (name, dir) in dirs {
             command.env(name, home.join(dir));
         }
-        // Nothing else about the terminal in which the tests run.
+        // Hides the terminal in which the tests run.
         for name in OUTSIDE {
             command.env_remove(name);
         }

@@ -98,7 +98,7 @@ fn all_hostile_texts_are_displayed_harmlessly() {
     let mut text = look(&screen, &frame, &mut seen);
     while !text.contains(began) {
         screen.keys("\x1b[5~");
-        // Cells that were cleared are spaces, and others are nothing.
+        // Rows are trimmed, because cleared cells read as spaces and untouched ones as empty.
         let texts = |screen: &str, rows| {
             let rows = messages(screen, rows).into_iter();
             rows.map(|row| row.trim_end().to_owned()).collect::<Vec<_>>()

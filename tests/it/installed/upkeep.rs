@@ -1,4 +1,4 @@
-//! Settings and situations of a server's daily life.
+//! Settings and routine maintenance of an installed server.
 
 use super::Site;
 use crate::harness::{ends, inside};

@@ -176,7 +176,7 @@ fn a_device_gets_what_it_has_not_confirmed() {
     bob.ask("PRIVMSG alice :missed", ":missed");
 
     let mut relay = Irc::log_in(at, "alice", &relay, "echo-message");
-    // This also marks the conversation as read, which the laptop must not go by.
+    // This also marks the conversation as read, which must not affect the laptop's replay.
     relay.send("PRIVMSG bob :answered");
     assert_eq!(said(&relay.until(":answered")), ["answered"]);
     let mut irc = Irc::log_in(at, "alice", &laptop, "");

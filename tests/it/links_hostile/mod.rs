@@ -138,7 +138,7 @@ fn forged_exports_are_turned_down_and_the_rest_is_taken() {
     for marks in marks {
         rogue.tell(Export::Marks(marks));
     }
-    // What was sent before is not accepted twice.
+    // Exports that were sent before are not accepted twice.
     rogue.tell(Export::Messages(says(1, "honest 1, once more")));
     rogue.tell(Export::Messages(rogue.says(bob, 14, &["honest 14, once more", "the last"])));
     let honest: Vec<String> = (1..=14).map(|number| format!("honest {number}")).collect();

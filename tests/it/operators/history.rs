@@ -1,5 +1,5 @@
-//! What administrators did and what happened to the cluster is in the logs and in the events, even
-//! after a restart of all servers.
+//! Admin commands and changes of the cluster appear in the logs and in the events, even after a
+//! restart of all servers.
 
 use crate::harness::{Cluster, wait_until};
 use serde_json::Value;

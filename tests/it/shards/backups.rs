@@ -172,7 +172,7 @@ fn a_recovery_keeps_what_other_survivors_a_backup_and_the_log_have(stores: Store
 
     let survivor = of_stopped(&mut cluster, 2);
     has(&merge(&mut cluster, 1, &[&survivor], 0), "still missing");
-    // It may serve in between.
+    // The server may run between two merges.
     cluster.up(1);
     cluster.leader();
     history.write(&cluster, 1, 1);

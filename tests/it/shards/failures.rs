@@ -65,7 +65,8 @@ fn two_of_three_copies_are_lost_and_made_again() {
     assert_as_planned(&mut cluster, &history);
 }
 
-/// What is written meanwhile is in one history and in the log of a server that keeps none.
+/// Messages written meanwhile are in one holder's history, and in the log of a server that keeps no
+/// history.
 #[test]
 fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0], 2, SHORT_LOG);

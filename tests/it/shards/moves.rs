@@ -26,7 +26,7 @@ fn a_move_survives_kills_and_revives_no_deleted_text() {
     let mut history = History::fill(&cluster, 128, 6);
     cluster.set(RECEIVER, &[("capacity", "1")]);
     cluster.set(1, &[("capacity", "0")]);
-    // The receiver and both sources. Whichever leads is killed in its turn, too.
+    // Kills the receiver and both sources in turn, even if the victim leads.
     for (victim, survivor) in [(RECEIVER, 1), (1, 2), (2, RECEIVER)] {
         wait_for_progress(&cluster, RECEIVER);
         cluster.kill(victim);

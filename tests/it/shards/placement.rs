@@ -1,4 +1,4 @@
-//! Where the history lies, and that it follows capacities, copies, members and retention.
+//! The placement of the history follows capacities, copies, members and retention.
 
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};

@@ -133,7 +133,7 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
 fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
     let mut cluster = Sharded::start(&[1, 0, 0], 2);
     let history = History::fill(&cluster, 16, 3);
-    // Without the second attempts of `History::check`.
+    // Reads without the retries of `History::check`.
     let check = |raw: &mut Raw| {
         let pages = history.rooms.iter().flat_map(|room| fetch(raw, *room, 4).expect("a page"));
         assert_eq!(history.messages, pages.collect());
@@ -217,7 +217,7 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     let stored = runs.iter().filter(|run| run.sender_name != "(lost)");
     assert_eq!(stored.map(|run| run.first_seq).collect::<Vec<_>>(), [4, 605]);
     assert_eq!(search(&mut raw, "afterwards"), [(605, Body::text("afterwards"))]);
-    // As a client without the newer refusals is told.
+    // This client does not know the newer refusals, so it gets an older one.
     assert_eq!(resend(&cluster, &history, room), Outcome::Refused(Refusal::NoSuchConversation));
     let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);
     assert!(exported.contains("afterwards") && exported.contains("lost"), "{exported}");

@@ -1,4 +1,4 @@
-//! Two links that are connected without sockets, over many seeds.
+//! Two multiplexers that are connected without sockets, over many seeds.
 
 use super::*;
 use crate::limits::MESSAGE_PEER;

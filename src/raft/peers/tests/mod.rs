@@ -14,7 +14,7 @@ use std::sync::atomic::AtomicU32;
 
 /// For everything without a deadline of its own.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// What a busy machine may add to a deadline of the mesh.
+/// Allowance for a busy machine, added to the deadlines of the mesh.
 const SLACK: Duration = Duration::from_millis(500);
 const PORT: u16 = 17_201;
 

@@ -18,7 +18,7 @@ use std::time::Instant;
 
 const ROOM: ConversationId = ConversationId(1);
 
-/// Who sends a request.
+/// The sender of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Who {
     /// Welcomed, not logged in.
