@@ -235,7 +235,7 @@ fn main() -> ExitCode {
     let args = Args::parse();
     let Some(uri) = &args.uri else {
         // Not a failure, because a plain `cargo bench` runs this benchmark, too.
-        eprintln!("mongo: left out, for no server is named: set MONGODB_URI, or -- --uri URI");
+        eprintln!("mongo: skipped, because no server is given: set MONGODB_URI, or -- --uri URI");
         return ExitCode::SUCCESS;
     };
     match runtime().block_on(measure(uri, &args)) {

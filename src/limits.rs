@@ -39,7 +39,7 @@ pub const ENTRY_BYTES: usize = 256 * 1024;
 /// An entry with fewer messages waits for those in flight, and takes further messages meanwhile.
 /// The fixed cost of an entry, syncs and wake-ups on every server, outweighs that of this many
 /// messages.
-pub const ENTRY_WORTH: usize = 64;
+pub const SMALL_ENTRY_MESSAGES: usize = 64;
 /// Entries proposed and not yet committed.
 pub const ENTRIES_IN_FLIGHT: usize = 16;
 /// Entries applied in one write of the state.
@@ -293,7 +293,7 @@ pub const NODES: usize = 9;
 /// question.
 pub const QUESTION_BYTES: usize = 1024;
 /// Discovery questions with fewer bytes get no answer.
-pub const QUESTION_LEAST: usize = 512;
+pub const DISCOVERY_MIN_BYTES: usize = 512;
 
 /// Bytes of pushed data that may wait for one session. Beyond this the session reads it from the
 /// store.
@@ -407,7 +407,7 @@ pub const FAILED_LOGINS: usize = 4096;
 /// Read markers in one frame of a client: several times what a well-behaved client sends at once.
 pub const MARKS_PER_FRAME: usize = 4096;
 /// Servers, events and similar items in one frame of a server.
-pub const STATED: usize = 1024;
+pub const STATUS_ITEMS: usize = 1024;
 /// Runs of messages, read markers and similar items in one frame of a server. A page has a quarter
 /// of it.
 pub const RUNS_PER_FRAME: usize = 8192;

@@ -16,6 +16,6 @@ fn set_nice(nice: i32) {
     let _ = nice;
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, nice) {
-        tracing::debug!(%error, "a thread keeps its priority");
+        tracing::debug!(%error, "cannot lower a thread's priority");
     }
 }

@@ -14,7 +14,7 @@ use std::time::Instant;
 use tokio::time::timeout;
 
 /// The messages of all receivers.
-pub(super) struct Tally {
+pub(super) struct ReceiptCounts {
     counted: Mutex<Counted>,
     /// Set if the time since each commit is measured, too.
     commits: Option<CommitTimes>,
@@ -26,7 +26,7 @@ struct Counted {
     progress: Progress,
 }
 
-impl Tally {
+impl ReceiptCounts {
     /// Starts to count up to `expected`.
     pub(super) fn new(
         expected: u64,
@@ -73,7 +73,7 @@ impl Tally {
     }
 }
 
-impl SendObserver for Arc<Tally> {
+impl SendObserver for Arc<ReceiptCounts> {
     fn on_sent(&self) {}
 
     fn on_acknowledged(&self, count: u64) {
@@ -90,7 +90,7 @@ impl SendObserver for Arc<Tally> {
 pub(super) async fn receive(
     mut person: BenchClient,
     messages: u64,
-    tally: Arc<Tally>,
+    tally: Arc<ReceiptCounts>,
     start: Instant,
 ) -> anyhow::Result<(f64, BenchClient)> {
     let (mut got, mut last) = (0, 0);

@@ -2,7 +2,7 @@
 
 use super::bad_logins::BadLoginLoad;
 use super::commits::CommitTimes;
-use super::count::{Tally, receive};
+use super::count::{ReceiptCounts, receive};
 use super::participants::{self, Participants};
 use super::report::{Measured, UsedServers};
 use super::sending::Sender;
@@ -41,7 +41,7 @@ pub(super) async fn measure(
     let before = statuses(&server, plan.finding.security).await;
     let pace = plan.pace();
     let expected = receivers.iter().map(|(_, messages)| messages).sum();
-    let tally = Tally::new(expected, commit_times(plan, &senders), plan.progress)?;
+    let tally = ReceiptCounts::new(expected, commit_times(plan, &senders), plan.progress)?;
 
     let flood = BadLoginLoad::start(plan, &before).context("starting the bad logins")?;
     let ticks = CpuTicks::now();

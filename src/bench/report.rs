@@ -11,7 +11,7 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 
 /// Steal time is mentioned from this percentage on, where it affects the 99th percentile.
-const WORTH_A_WORD: f64 = 0.5;
+const NOTABLE_STEAL_PERCENT: f64 = 0.5;
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Report {
@@ -165,7 +165,8 @@ impl Report {
         if let (Some(p50), Some(p99)) = (self.commit_p50_ms, self.commit_p99_ms) {
             text += &format!("\n  from commit to receiving: p50 {p50:.2} ms, p99 {p99:.2} ms");
         }
-        if let Some(stolen) = self.stolen_percent.filter(|stolen| *stolen >= WORTH_A_WORD) {
+        if let Some(stolen) = self.stolen_percent.filter(|stolen| *stolen >= NOTABLE_STEAL_PERCENT)
+        {
             text += &format!(
                 "\n  the hypervisor took {stolen:.1} % of the processor time from this machine \
                  (steal time), which delayed messages"

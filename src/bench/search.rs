@@ -74,7 +74,7 @@ pub(crate) async fn run(plan: &Plan, search: SearchPlan) -> anyhow::Result<Searc
     let mut searches = 0;
     let (during, participants) = tokio::select! {
         measured = measure(&during, participants) => measured?,
-        failed = look_on(&reader, &mut searches) => match failed? {},
+        failed = search_repeatedly(&reader, &mut searches) => match failed? {},
     };
     participants.close().await;
     Ok(SearchReport {
@@ -110,7 +110,7 @@ async fn look_for(client: &Client, word: &str, first: bool) -> anyhow::Result<(D
 }
 
 /// Searches again and again, and counts the searches.
-async fn look_on(client: &Client, searches: &mut u64) -> anyhow::Result<Infallible> {
+async fn search_repeatedly(client: &Client, searches: &mut u64) -> anyhow::Result<Infallible> {
     loop {
         look_for(client, NOWHERE, false).await?;
         *searches += 1;

@@ -20,7 +20,7 @@ impl State {
             .get(&device)
             .filter(|known| known.row.hook().is_none())
             .map(|known| known.row.user);
-        let result = match self.speaks_for(by, user) {
+        let result = match self.check_device(by, user) {
             Ok(()) if owner != Some(user) => Err(Refusal::NoSuchDevice),
             result => result,
         };
@@ -52,7 +52,7 @@ impl State {
         changes: &mut Changes,
         set: &SetPassword,
     ) -> Result<bool, Refusal> {
-        self.speaks_for(set.by, set.user)?;
+        self.check_device(set.by, set.user)?;
         let user = self.users.get_mut(&set.user).ok_or(Refusal::NoSuchUser)?;
         if user.password_hash == set.password_hash {
             // Hashes are salted, so the same hash means the same command.
@@ -74,7 +74,7 @@ impl State {
     }
 
     /// Checks that the session's device is not revoked and belongs to this user.
-    pub(super) fn speaks_for(&self, by: SessionRef, user: UserId) -> Result<(), Refusal> {
+    pub(super) fn check_device(&self, by: SessionRef, user: UserId) -> Result<(), Refusal> {
         let known = self.devices.get(&by.device).filter(|known| !known.row.revoked);
         let own = known.is_some_and(|known| known.row.user == user);
         own.then_some(()).ok_or(Refusal::UnknownDevice)

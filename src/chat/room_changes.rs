@@ -34,7 +34,7 @@ impl State {
             Requester::Operator => (None, None),
         };
         let allowed = match (user, by) {
-            (Some(user), Some(by)) => self.speaks_for(by, user),
+            (Some(user), Some(by)) => self.check_device(by, user),
             _ => Ok(()),
         };
         let author = Author { user, change: order.change };

@@ -31,7 +31,7 @@ impl State {
     fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
         self.check_admin_format()?;
         if let Requester::User { by, .. } = add.by {
-            self.speaks_for(by, add.user)?;
+            self.check_device(by, add.user)?;
             // A stolen token must not create others, which would outlive its revocation.
             if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
                 return Err(Refusal::NotAllowed);

@@ -69,7 +69,7 @@ pub enum Command {
     Leader(LeaderArgs),
     /// Move a server's clients and its leadership to other servers before you stop it
     Drain {
-        /// Also if it has the last live copy of some history, which nobody can read once it stops
+        /// Even if it has the last live copy of some history, which nobody can read once it stops
         #[arg(long)]
         force: bool,
         #[command(flatten)]
@@ -83,7 +83,7 @@ pub enum Command {
     Invite(InviteArgs),
     /// List, disable, rename, export and delete users; reset passwords; name operators
     User(UserArgs),
-    /// List, create, change and archive rooms, and say who is in them
+    /// List, create, change and archive rooms, and manage their members
     Rooms(RoomsArgs),
     /// Show or set how long messages are kept, in the cluster or in a room
     Retention(RetentionArgs),

@@ -28,7 +28,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 /// Poll interval of `--follow`.
-const AGAIN: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How far back the audit trail is shown without `--since`.
 const AUDIT_SINCE: Duration = Duration::from_secs(86_400);
 /// Time limit for a page of the audit trail that was asked for.
@@ -92,7 +92,7 @@ async fn follow(
     let mut left = pin!(reader_left());
     loop {
         tokio::select! {
-            () = tokio::time::sleep(AGAIN) => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
             () = signals.next() => return Ok(End::Done),
             () = &mut left => return Ok(End::Done),
         }

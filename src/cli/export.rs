@@ -4,7 +4,7 @@ use super::args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
-use super::talk::{self, Talk};
+use super::talk::{self, ScriptClient};
 use crate::chat::text::printable;
 use crate::client::export::{ExportError, ExportOrder, export, export_to};
 use crate::client::{Client, StartOptions, point_in_time};
@@ -88,7 +88,7 @@ fn time(option: &str, text: Option<&str>) -> Result<Option<u64>, Failure> {
 
 /// Stores the client in `started`, so that the caller can close it.
 async fn write(args: &ExportArgs, order: ExportOrder, started: &mut Option<Client>) -> Outcome {
-    let mut talk = Talk::start_as(&args.connect, &StartOptions::new(), started).await?;
+    let mut talk = ScriptClient::start_as(&args.connect, &StartOptions::new(), started).await?;
     let order = ExportOrder { own_name: talk.name.clone(), ..order };
     let client = talk.client.clone();
     let writing = async {

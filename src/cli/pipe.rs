@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 /// Longest JSON object, which is held until its line ends.
 const OBJECT_BYTES: usize = 1024 * 1024;
 /// The input pauses while this many messages have no outcome: each change lists them all.
-const UNDER_WAY: usize = 1024;
+const MAX_PENDING: usize = 1024;
 
 /// A line of JSON. Its keys are those that `--json` prints.
 #[derive(Debug, Default, Deserialize)]
@@ -86,7 +86,7 @@ pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -
     let (mut lines, mut is_open) = (Lines::new(tokio::io::stdin(), false), true);
     while is_open || !input.under_way.is_empty() {
         tokio::select! {
-            batch = lines.next(), if is_open && input.under_way.len() < UNDER_WAY => {
+            batch = lines.next(), if is_open && input.under_way.len() < MAX_PENDING => {
                 let batch = batch?;
                 is_open = !batch.last;
                 input.write(batch.pieces).await?;

@@ -6,7 +6,7 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
 use super::tail;
-use super::talk::Talk;
+use super::talk::ScriptClient;
 use crate::client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
 use crate::clock::now_ms;
 use crate::limits;
@@ -59,7 +59,7 @@ async fn search(
     json: bool,
     started: &mut Option<Client>,
 ) -> Outcome {
-    let mut talk = Talk::start_as(connect, &StartOptions::new(), started).await?;
+    let mut talk = ScriptClient::start_as(connect, &StartOptions::new(), started).await?;
     // The names of users and rooms have arrived with the login.
     while talk.try_next()?.is_some() {}
     let mut search = talk.client.search(query).await?;

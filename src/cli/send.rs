@@ -7,7 +7,7 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::progress::Progress;
 use super::signals::Signals;
-use super::talk::{self, Talk};
+use super::talk::{self, ScriptClient};
 use crate::chat::command::Target;
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
@@ -74,7 +74,7 @@ async fn send(
     started: &mut Option<Client>,
     sending: &mut Option<Sending>,
 ) -> Outcome {
-    let talk = Talk::start_client(args, started).await?;
+    let talk = ScriptClient::start_client(args, started).await?;
     let waiting = talk.client.unfinished();
     if waiting > 0 {
         let text = "messages of an earlier run are still in the outbox and are sent first";
@@ -162,7 +162,7 @@ fn warn(text: &str) {
 }
 
 struct Sending {
-    talk: Talk,
+    talk: ScriptClient,
     args: ChatArgs,
     to: String,
     /// Messages of this device without an outcome, by number.
@@ -217,7 +217,7 @@ impl AlteredLines {
 }
 
 impl Sending {
-    fn new(talk: Talk, args: &ChatArgs, to: &str) -> Self {
+    fn new(talk: ScriptClient, args: &ChatArgs, to: &str) -> Self {
         Self {
             args: args.clone(),
             to: to.to_owned(),
@@ -353,7 +353,7 @@ async fn look_up(client: &Client, name: &str) -> Result<FoundUser, Failure> {
                 if !std::mem::replace(&mut told, true) {
                     warn(&format!("{name}: {why}; trying again"));
                 }
-                tokio::time::sleep(talk::AGAIN).await;
+                tokio::time::sleep(talk::RETRY_DELAY).await;
             }
             Err(ClientError::Refused(why @ Refusal::NotLinked)) => {
                 return Err(Failure::usage(format!("{name:?}: {why}")));

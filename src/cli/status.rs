@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Interval of `--watch`.
-const AGAIN: Duration = Duration::from_secs(1);
+const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// Poll interval of `--wait`.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Clears the terminal and moves the cursor to its top left corner.
@@ -49,7 +49,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     let mut signals = Signals::new()?;
     let clear = !args.json && io::stdout().is_terminal();
     let mut last = End::Done;
-    let mut every = tokio::time::interval(AGAIN);
+    let mut every = tokio::time::interval(WATCH_INTERVAL);
     let mut left = pin!(reader_left());
     loop {
         let look = async {

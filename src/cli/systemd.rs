@@ -13,12 +13,12 @@ use std::os::unix::net::UnixDatagram;
 use std::time::{Duration, Instant};
 
 /// Minimum time between status updates.
-const STATUS_REST: Duration = Duration::from_secs(1);
+const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Start-up time requested while the server waits; much longer than [`EXTEND_REST`].
+/// Start-up time requested while the server waits; much longer than [`EXTEND_INTERVAL`].
 const EXTENSION: Duration = Duration::from_secs(60);
 /// Minimum time between such requests.
-const EXTEND_REST: Duration = Duration::from_secs(5);
+const EXTEND_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The service manager that started this process, if any.
 pub(super) struct Manager {
@@ -121,11 +121,11 @@ struct Core {
     /// Time and reason of the last request for more time.
     extended: Option<(String, Instant)>,
     /// State changes that take effect once the last notification is sent.
-    saying: Saying,
+    pending: PendingChanges,
 }
 
 #[derive(Default)]
-struct Saying {
+struct PendingChanges {
     ready: bool,
     fed: bool,
     status: Option<String>,
@@ -142,13 +142,13 @@ impl Core {
             fed: None,
             status: None,
             extended: None,
-            saying: Saying::default(),
+            pending: PendingChanges::default(),
         }
     }
 
     /// Notifications for a server that waits before it can start.
     fn waits(&mut self, why: &str, now: Instant) -> Vec<String> {
-        let rest = self.watchdog.map_or(EXTEND_REST, |every| EXTEND_REST.min(every / 4));
+        let rest = self.watchdog.map_or(EXTEND_INTERVAL, |every| EXTEND_INTERVAL.min(every / 4));
         let known = |(old, at): &(String, Instant)| old == why && now - *at < rest;
         if self.ready || self.extended.as_ref().is_some_and(known) {
             return Vec::new();
@@ -165,36 +165,38 @@ impl Core {
     /// Notifications that are due for this state of the server.
     fn on_liveness(&mut self, liveness: &Liveness, now: Instant) -> Vec<String> {
         if let Some(why) = &liveness.unavailable {
-            self.saying = Saying::default();
+            self.pending = PendingChanges::default();
             return self.waits(why, now);
         }
         let lives = liveness.beats > self.beats;
         self.beats = liveness.beats;
-        self.saying = Saying::default();
+        self.pending = PendingChanges::default();
         let mut words = Vec::new();
         if !self.ready && liveness.node.is_some() {
-            self.saying.ready = true;
+            self.pending.ready = true;
             words.push("READY=1".to_owned());
         }
         // Notify four times per interval, so that a few lost notifications do no harm.
         let due = |every: Duration| self.fed.is_none_or(|fed| now - fed >= every / 4);
         if lives && self.watchdog.is_some_and(due) {
-            self.saying.fed = true;
+            self.pending.fed = true;
             words.push("WATCHDOG=1".to_owned());
         }
         let status = describe(liveness.node.as_ref());
-        let new =
-            self.status.as_ref().is_none_or(|(old, at)| *old != status && now - *at >= STATUS_REST);
-        if new && !self.stopping && (self.ready || self.saying.ready) {
+        let new = self
+            .status
+            .as_ref()
+            .is_none_or(|(old, at)| *old != status && now - *at >= STATUS_INTERVAL);
+        if new && !self.stopping && (self.ready || self.pending.ready) {
             words.push(format!("STATUS={status}"));
-            self.saying.status = Some(status);
+            self.pending.status = Some(status);
         }
         words
     }
 
     /// Records that the last notifications were sent.
     fn notified(&mut self, now: Instant) {
-        let Saying { ready, fed, status } = std::mem::take(&mut self.saying);
+        let PendingChanges { ready, fed, status } = std::mem::take(&mut self.pending);
         self.ready |= ready;
         if fed {
             self.fed = Some(now);
@@ -247,7 +249,7 @@ mod tests {
         assert!(say(&mut core, &Liveness { beats: 1, ..Liveness::default() }, now).is_empty());
         let words = say(&mut core, &pulse(2, None), now);
         assert_eq!(words, ["READY=1", "STATUS=follower t42 no leader, 1 of 3 up lag 2"]);
-        assert!(say(&mut core, &pulse(3, None), now + STATUS_REST).is_empty());
+        assert!(say(&mut core, &pulse(3, None), now + STATUS_INTERVAL).is_empty());
     }
 
     #[test]
@@ -258,9 +260,11 @@ mod tests {
         let words = say(&mut core, &waits, now);
         let expected = ["EXTEND_TIMEOUT_USEC=60000000", "WATCHDOG=1", "STATUS=waiting: no network"];
         assert_eq!(words, expected);
-        assert!(say(&mut core, &waits, now + EXTEND_REST / 2).is_empty());
-        assert_eq!(say(&mut core, &waits, now + EXTEND_REST), expected);
-        assert!(say(&mut core, &pulse(2, None), now + EXTEND_REST).contains(&"READY=1".to_owned()));
+        assert!(say(&mut core, &waits, now + EXTEND_INTERVAL / 2).is_empty());
+        assert_eq!(say(&mut core, &waits, now + EXTEND_INTERVAL), expected);
+        assert!(
+            say(&mut core, &pulse(2, None), now + EXTEND_INTERVAL).contains(&"READY=1".to_owned())
+        );
     }
 
     #[test]
@@ -291,10 +295,10 @@ mod tests {
         let (mut core, now) = (Core::new(None), Instant::now());
         say(&mut core, &pulse(1, None), now);
         let next = pulse(2, Some(2));
-        assert!(say(&mut core, &next, now + STATUS_REST / 2).is_empty());
-        let words = say(&mut core, &next, now + STATUS_REST);
+        assert!(say(&mut core, &next, now + STATUS_INTERVAL / 2).is_empty());
+        let words = say(&mut core, &next, now + STATUS_INTERVAL);
         assert_eq!(words, ["STATUS=follower t42 leader n2 lag 2"]);
         core.stopping = true;
-        assert!(say(&mut core, &pulse(3, Some(1)), now + STATUS_REST * 3).is_empty());
+        assert!(say(&mut core, &pulse(3, Some(1)), now + STATUS_INTERVAL * 3).is_empty());
     }
 }

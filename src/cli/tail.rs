@@ -6,7 +6,7 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, reader_left};
 use super::pipe;
 use super::signals::Signals;
-use super::talk::{self, Talk};
+use super::talk::{self, ScriptClient};
 use crate::chat::ids::ConversationId;
 use crate::chat::message::{KIND_NOTE, Run};
 use crate::chat::refusal::Refusal;
@@ -42,7 +42,7 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
     }
     let mut signals = Signals::new()?;
     let mut talk = tokio::select! {
-        talk = Talk::start(args) => talk?,
+        talk = ScriptClient::start(args) => talk?,
         () = signals.next() => return Ok(End::Done),
         () = reader_left(), if !args.pipe => return Ok(End::Done),
         time = talk::time_is_up(args.within) => {
@@ -79,7 +79,7 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
 
 /// `--pipe`: ends once all input is sent and, with `--count`, that many messages are printed.
 async fn print_and_send(
-    talk: &mut Talk,
+    talk: &mut ScriptClient,
     with: Option<String>,
     args: &ChatArgs,
     printing: &mut Printing,
@@ -147,7 +147,7 @@ impl Choice {
     }
 
     /// Looks for the chosen conversation in what the server tells about them.
-    fn learn(&mut self, talk: &Talk, info: &ConversationInfo) {
+    fn learn(&mut self, talk: &ScriptClient, info: &ConversationInfo) {
         let Some(name) = &self.name else { return };
         if self.id.is_none() && talk.is_named(info, name) {
             self.id = Some(info.id);
@@ -160,7 +160,7 @@ impl Choice {
 }
 
 async fn print_all(
-    talk: &mut Talk,
+    talk: &mut ScriptClient,
     name: Option<String>,
     args: &ChatArgs,
     printing: &mut Printing,
@@ -306,7 +306,12 @@ fn note(client: &Client, printed: &BTreeMap<ConversationId, u64>) -> Result<(), 
 }
 
 /// Prints the messages of a run, and with `json` also changes of the room.
-pub(super) fn print(out: &mut impl Write, talk: &Talk, run: &Run, json: bool) -> io::Result<()> {
+pub(super) fn print(
+    out: &mut impl Write,
+    talk: &ScriptClient,
+    run: &Run,
+    json: bool,
+) -> io::Result<()> {
     let from = talk.sender(run);
     let (room, to) = (talk.room(run.conversation), talk.addressee(run.conversation, run.sender));
     let (at, conversation) = (talk::rfc3339(run.at_ms), run.conversation.to_string());

@@ -22,10 +22,10 @@ use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 
 /// Retry interval while something needed is not available, such as the user's own cluster.
-pub(super) const AGAIN: Duration = Duration::from_secs(1);
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// A logged-in client, and the conversations it has seen.
-pub(super) struct Talk {
+pub(super) struct ScriptClient {
     pub client: Client,
     pub me: UserId,
     pub name: String,
@@ -40,13 +40,13 @@ pub(super) struct Talk {
     complained: Option<String>,
 }
 
-impl Talk {
+impl ScriptClient {
     /// Connects and logs in, without a time limit. Asks for a password if one is needed.
     pub(super) async fn start(args: &ChatArgs) -> Result<Self, Failure> {
         Self::start_client(args, &mut None).await
     }
 
-    /// Like [`Talk::start`]. Stores the client in `started` before it is logged in, since it
+    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since it
     /// accepts messages already.
     pub(super) async fn start_client(
         args: &ChatArgs,
@@ -55,7 +55,7 @@ impl Talk {
         Self::start_as(&args.connect, &options(args), started).await
     }
 
-    /// Like [`Talk::start_client`], for other commands than `chat`.
+    /// Like [`ScriptClient::start_client`], for other commands than `chat`.
     pub(super) async fn start_as(
         connect: &ConnectArgs,
         options: &StartOptions,
@@ -221,7 +221,7 @@ pub(super) async fn join(client: &Client, room: &str) -> Result<ConversationId, 
                 if !std::mem::replace(&mut told, true) {
                     chat::print_line(&format!("{room}: {why}; trying again"));
                 }
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(RETRY_DELAY).await;
             }
             Err(ClientError::Refused(Refusal::NoSuchConversation)) => {
                 return Err(Failure::usage(format!("there is no room {room}")));

@@ -7,7 +7,7 @@ use super::device::Known;
 use super::dial::Conn;
 use super::event_queue::EventQueue;
 use super::handle::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
-use super::presence::PresenceWishes;
+use super::presence::PresenceRequests;
 use super::reachability::Reachability;
 use super::security::Security;
 use super::server_finder::{ServerFinder, address};
@@ -197,7 +197,7 @@ impl Driver {
         for (id, (delivered, read)) in self.shared.take_marks() {
             self.session.mark(now, id, delivered, read);
         }
-        let PresenceWishes { settings, writing } = self.shared.take_presence_wishes();
+        let PresenceRequests { settings, writing } = self.shared.take_presence_wishes();
         if let Some(settings) = settings {
             self.session.set_presence(settings);
         }

@@ -23,7 +23,7 @@ use tokio::time::timeout;
 /// Time limit for the other server's welcome, and for the TLS handshake with the home cluster.
 const GREETING: Duration = Duration::from_secs(3);
 /// Time limit for the relay. Longer than the other cluster tries to reach the home cluster.
-const WAY_HOME: Duration = Duration::from_secs(12);
+const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// What a guest presents, and the key that its home cluster must prove.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ pub(super) enum GuestError {
     /// Another server of that cluster has free capacity.
     Redirect(ServerAddress),
     /// A retry would not help: the user must know.
-    Hopeless(ClientError),
+    Fatal(ClientError),
 }
 
 impl From<ConnError> for GuestError {
@@ -94,14 +94,14 @@ pub(super) async fn connect_home(
 ) -> Result<HomeConnection, GuestError> {
     let key = conn.authority;
     let met = send_hello(&mut conn, placed, &pass).await?;
-    finder.check_key(&to, met.cluster, &met.cluster_name, key).map_err(GuestError::Hopeless)?;
+    finder.check_key(&to, met.cluster, &met.cluster_name, key).map_err(GuestError::Fatal)?;
     if met.cluster == pass.home || met.former.contains(&pass.home) {
         return Err(GuestError::Lost("this is the home cluster".to_owned()));
     }
     let signature = pass.own.sign_visit(met.cluster, &met.challenge, pass.home);
     let certificate = pass.certificate.clone();
     conn.writer.push(&encode_client(&ClientMsg::Visit { certificate, signature }));
-    match next(&mut conn, WAY_HOME).await? {
+    match next(&mut conn, RELAY_TIMEOUT).await? {
         ServerMsg::Visiting => {}
         other => return Err(refused(other, &met.cluster_name, &pass)),
     }
@@ -155,7 +155,7 @@ fn refused(answer: ServerMsg, via: &str, pass: &GuestPass) -> GuestError {
         ServerMsg::Refused { refusal, text, .. } => {
             let why = if text.is_empty() { refusal.to_string() } else { text };
             let (via, home) = (via.to_owned(), pass.name.clone());
-            GuestError::Hopeless(ClientError::NoGuest { via, home, why })
+            GuestError::Fatal(ClientError::NoGuest { via, home, why })
         }
         _ => GuestError::Lost("the server does not follow the protocol".to_owned()),
     }
@@ -170,7 +170,7 @@ async fn within(conn: Conn, to: &str, pass: &GuestPass) -> Result<Conn, GuestErr
     let inner = inner.map_err(|error| match KeyChanged::of(&error) {
         Some(KeyChanged { expected, found }) => {
             let server = format!("{} through {to}", pass.name);
-            GuestError::Hopeless(ClientError::KeyChanged { server, expected, found })
+            GuestError::Fatal(ClientError::KeyChanged { server, expected, found })
         }
         None => error.into(),
     })?;

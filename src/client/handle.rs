@@ -20,7 +20,7 @@ use super::driver::Driver;
 use super::event_queue::EventQueue;
 use super::inbox::StartPositions;
 use super::log_places::LogPlaces;
-use super::presence::PresenceWishes;
+use super::presence::PresenceRequests;
 use super::recent::Recent;
 use super::requests::{Answer, NewPassword, Question, SearchPart};
 use super::security::Security;
@@ -58,7 +58,7 @@ pub(super) struct ClientShared {
     /// Positions at which messages continue, until the driver has taken them.
     places: Mutex<Option<StartPositions>>,
     /// Presence changes that the driver has not taken yet.
-    presence_wishes: Mutex<PresenceWishes>,
+    presence_wishes: Mutex<PresenceRequests>,
     /// Who is online and who is writing.
     pub presence: watch::Sender<Presence>,
     /// Cache of the recent conversations, if enabled.
@@ -166,7 +166,7 @@ impl ClientShared {
     }
 
     /// Takes the program's presence changes since the last call.
-    pub(super) fn take_presence_wishes(&self) -> PresenceWishes {
+    pub(super) fn take_presence_wishes(&self) -> PresenceRequests {
         std::mem::take(&mut *lock(&self.presence_wishes))
     }
 
@@ -274,7 +274,7 @@ impl Client {
         })?;
         let (places, recent) = begin::places(&config, &mut device, options)?;
         let is_kept = device.is_kept();
-        let wishes = PresenceWishes { settings: Some(options.presence), writing: None };
+        let wishes = PresenceRequests { settings: Some(options.presence), writing: None };
         let shared = Arc::new(ClientShared {
             recent,
             log_places: LogPlaces::default(),

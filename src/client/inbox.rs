@@ -12,7 +12,7 @@ const GAP_MS: u64 = 100;
 /// Messages that are known to exist are fetched if nothing arrives for this long, in milliseconds.
 const QUIET_MS: u64 = 1500;
 /// Delay before a fetch that returned nothing is repeated, in milliseconds.
-const AGAIN_MS: u64 = 500;
+const RETRY_DELAY_MS: u64 = 500;
 /// Maximum number of concurrent fetches.
 const FETCHES: usize = 4;
 
@@ -223,7 +223,7 @@ impl Inbox {
         if let Some(stream) = self.streams.get_mut(&id) {
             stream.fetching = false;
             stream.eager = true;
-            stream.since = if progress { now } else { now + AGAIN_MS };
+            stream.since = if progress { now } else { now + RETRY_DELAY_MS };
         }
     }
 

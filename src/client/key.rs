@@ -32,7 +32,7 @@ impl DeviceKey {
     /// The machine gives no random bytes.
     pub fn generate() -> io::Result<Self> {
         let kept = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
-            .map_err(|_| io::Error::other("the system gives no random bytes for a key"))?;
+            .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))?;
         Self::read(kept.as_ref()).ok_or_else(|| io::Error::other("the key is damaged"))
     }
 

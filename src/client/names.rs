@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 /// Longest wait for a name that was resolved before.
-const AGAIN: Duration = Duration::from_millis(300);
+const REFRESH_TIMEOUT: Duration = Duration::from_millis(300);
 /// Poll interval of [`check`].
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Maximum number of cached names. A client knows the servers of one or a few clusters.
@@ -101,7 +101,7 @@ pub async fn addresses(server: &str, time_limit: Duration) -> io::Result<Vec<Soc
         return Ok(with_port(vec![ip]));
     }
     let (before, mut running) = look_up(host)?;
-    let time_limit = if before.is_empty() { time_limit } else { time_limit.min(AGAIN) };
+    let time_limit = if before.is_empty() { time_limit } else { time_limit.min(REFRESH_TIMEOUT) };
     let answer = match timeout(time_limit, running.wait_for(Option::is_some)).await {
         Ok(Ok(answer)) => answer.clone().unwrap_or(Err(NoAddress::Unavailable)),
         Ok(Err(_)) => Err(NoAddress::Unavailable),

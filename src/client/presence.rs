@@ -35,7 +35,7 @@ pub struct PresenceSettings {
 
 /// Changes by the program that the driver has not taken yet.
 #[derive(Debug, Default)]
-pub(super) struct PresenceWishes {
+pub(super) struct PresenceRequests {
     pub settings: Option<PresenceSettings>,
     /// The user is writing in this conversation.
     pub writing: Option<ConversationId>,

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 /// Maximum number of unanswered questions. A server accepts no more from one client.
 const IN_FLIGHT: usize = 8;
 /// Delay before a question is repeated that the server was too busy for, in milliseconds.
-const AGAIN_MS: u64 = 500;
+const RETRY_DELAY_MS: u64 = 500;
 /// How often a question for history whose servers are down is repeated: they may be reconnecting.
 const UNAVAILABLE_RETRIES: u32 = 2;
 
@@ -282,7 +282,7 @@ impl Requests {
             }
             // A further search would end the one that runs.
             if asked.is_search() && std::mem::replace(&mut searches, true) {
-                later.push_back((now + AGAIN_MS, asked));
+                later.push_back((now + RETRY_DELAY_MS, asked));
                 continue;
             }
             self.last = self.last.wrapping_add(1).max(1);
@@ -352,14 +352,14 @@ impl Requests {
                         Some(Reply::Gap(*conversation, Vec::new()))
                     }
                     (Refusal::Overloaded | Refusal::SearchBusy, ..) => {
-                        self.waiting.push_back((now + AGAIN_MS, asked));
+                        self.waiting.push_back((now + RETRY_DELAY_MS, asked));
                         None
                     }
                     (Refusal::HistoryUnavailable, ..)
                         if asked.retries > 0 && !asked.is_search() =>
                     {
                         let asked = Asked { retries: asked.retries - 1, ..asked };
-                        self.waiting.push_back((now + AGAIN_MS, asked));
+                        self.waiting.push_back((now + RETRY_DELAY_MS, asked));
                         None
                     }
                     _ => reply(asked.asker, Err(ClientError::Refused(refusal))),

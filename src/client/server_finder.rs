@@ -224,7 +224,7 @@ impl ServerFinder {
             Err(lost) => return Err(lost),
         };
         // Clusters that answer in place of the known one may be its successor.
-        let instead = answers.iter().filter(|a| self.standing_of(a) == ClusterMatch::Instead);
+        let instead = answers.iter().filter(|a| self.classify_answer(a) == ClusterMatch::Instead);
         let instead = instead.map(|answer| address(&answer.leader));
         let known = self.learned.iter().chain(&self.remembered).cloned().chain(instead);
         match known.collect::<BTreeSet<_>>() {

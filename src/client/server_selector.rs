@@ -13,7 +13,7 @@ const ALONE_MS: u64 = 2500;
 /// servers are busy enough, and the answer is known.
 const CROWDED_MS: u64 = 20_000;
 /// Number of attempts that avoid the leader, which is busy enough.
-const SPARING: u32 = 2;
+const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
 
 /// What is known about the servers.
 #[derive(Debug, Default)]
@@ -100,12 +100,13 @@ impl ServerSelector {
         }
         self.asked = false;
         self.tries = self.tries.saturating_add(1);
-        let (node_id, spared) = (self.node_id, self.leader.filter(|_| self.tries <= SPARING));
+        let (node_id, avoided) =
+            (self.node_id, self.leader.filter(|_| self.tries <= ATTEMPTS_WITHOUT_LEADER));
         // If other servers are full, the lost one may be back and have free capacity.
         let back = self.crowded && now >= self.since.saturating_add(ALONE_MS);
         let gone = (!back).then_some(node_id);
         let others = || self.servers.iter().filter(move |server| Some(server.seat) != gone);
-        let mut able: Vec<_> = others().filter(|server| Some(server.seat) != spared).collect();
+        let mut able: Vec<_> = others().filter(|server| Some(server.seat) != avoided).collect();
         if able.is_empty() {
             able = others().collect();
         }
@@ -178,7 +179,7 @@ mod tests {
         full.crowded(1000);
         assert_eq!(chosen_nodes(&mut full, 2000), BTreeSet::from([3]));
         full.crowded(2000);
-        full.tries = SPARING;
+        full.tries = ATTEMPTS_WITHOUT_LEADER;
         assert_eq!(
             chosen_nodes(&mut full, 1000 + ALONE_MS),
             BTreeSet::from([1, 2, 3]),

@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 /// Time limit for registering both users and for sending the welcome.
 const TIME: Duration = Duration::from_secs(30);
 /// Retry interval until the servers have rooms.
-const AGAIN: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The room with both users in it.
 pub(super) const ROOM: &str = "#lobby";
 const TOPIC: &str = "try things out";
@@ -82,7 +82,7 @@ async fn retry<T>(request: impl AsyncFn() -> Result<T, ClientError>) -> Result<T
     loop {
         match request().await {
             Err(ClientError::Refused(Refusal::NotUpgraded | Refusal::NoSuchConversation)) => {
-                sleep(AGAIN).await;
+                sleep(RETRY_DELAY).await;
             }
             done => return done,
         }

@@ -19,7 +19,7 @@ pub(crate) const CLUSTER: &str = "demo";
 /// How long a server may take to stop before it is killed.
 const STOP_TIME: Duration = Duration::from_secs(4);
 /// Poll interval while waiting for a server to stop.
-const STOP_LOOK: Duration = Duration::from_millis(20);
+const STOP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Running servers and their directory. Dropping this stops the servers and removes the directory.
 pub(crate) struct Servers {
@@ -296,7 +296,7 @@ impl Servers {
         let deadline = Instant::now() + STOP_TIME;
         for (_, child) in &mut self.children {
             while Instant::now() < deadline && matches!(child.try_wait(), Ok(None)) {
-                std::thread::park_timeout(STOP_LOOK);
+                std::thread::park_timeout(STOP_POLL_INTERVAL);
             }
             // Killing fails if the server has stopped already.
             drop(child.kill());

@@ -139,7 +139,7 @@ async fn an_answer_is_never_longer_than_its_question_and_nothing_else_is_answere
     // An answer, a short question and noise. An answer to any of them would arrive before the one
     // to the valid question that is sent last.
     socket.send_to(&answer[..length], to).await.unwrap();
-    socket.send_to(&question[..limits::QUESTION_LEAST - 1], to).await.unwrap();
+    socket.send_to(&question[..limits::DISCOVERY_MIN_BYTES - 1], to).await.unwrap();
     socket.send_to(&[0xff; 600], to).await.unwrap();
     let last = encode_question(&Question { version: 1, nonce: [6; 16], purpose: Purpose::Cluster });
     socket.send_to(&last, to).await.unwrap();

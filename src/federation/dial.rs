@@ -81,7 +81,7 @@ pub async fn dial(
         let hello = LinkHello { versions, features, cluster, name, generation, node_id, signature };
         match connection.ask(&LinkAsk::Hello(hello), limits::LINK_CONNECT).await? {
             LinkAnswer::Hello { features, .. } => Ok(LinkConnection { features, ..connection }),
-            other => Err(unasked(&other)),
+            other => Err(unexpected_answer(&other)),
         }
     };
     timeout(limits::LINK_CONNECT, connected).await.map_err(|_| LinkConnectionError::Late)?
@@ -186,7 +186,7 @@ impl LinkConnection {
 
 /// The error for an answer that does not fit the request, or that refuses it.
 #[must_use]
-pub fn unasked(answer: &LinkAnswer) -> LinkConnectionError {
+pub fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
     match answer {
         LinkAnswer::Refused(refused) => LinkConnectionError::Refused(refused.clone()),
         _ => LinkConnectionError::Broken("it does not fit the request".to_owned()),

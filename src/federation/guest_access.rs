@@ -129,7 +129,7 @@ pub(crate) async fn connect_home(
     statuses.note(link.number, |now| now.servers = servers);
     match connection.ask(&LinkAsk::Relay(user), limits::LINK_ANSWER).await.map_err(refused)? {
         LinkAnswer::Relayed => {}
-        other => return Err(refused(dial::unasked(&other))),
+        other => return Err(refused(dial::unexpected_answer(&other))),
     }
     let conn = connection.into_conn();
     whole(conn.reader, conn.writer).await.map_err(|error: ConnError| away(&error))

@@ -32,7 +32,7 @@ pub(crate) async fn run(local: &dyn LocalCluster, statuses: &LinkStatuses, clust
                 .map_or(ConnectionState::Idle, |why| ConnectionState::Down(why.to_string()));
         });
         if let Err(why) = ended {
-            tracing::debug!(cluster = %link.alias, %why, "the line to a cluster ended");
+            tracing::debug!(cluster = %link.alias, %why, "the connection to a cluster ended");
             // Randomized, so that clusters do not retry at the same moment.
             let share = rand::random_range(0.5..1.5);
             sleep(pause.mul_f64(share)).await;
@@ -67,7 +67,7 @@ async fn session(
         if let LinkAnswer::Exports(exports) = &answer {
             if exports.items.iter().any(|item| item.needs() & !told != 0) {
                 // Servers that are not upgraded yet would stop at such an import.
-                let text = "it sends what this cluster does not know yet";
+                let text = "it sends a kind of data that needs an upgrade of this cluster";
                 return Err(LinkConnectionError::Broken(text.to_owned()));
             }
             *pause = limits::LINK_RETRY;

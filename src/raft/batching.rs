@@ -134,7 +134,7 @@ impl Queue {
         let mut idle = pin!(in_flight.acquire_many(MAX_IN_FLIGHT));
         loop {
             self.add(&mut batch);
-            if batch.messages >= limits::ENTRY_WORTH || self.held.is_some() {
+            if batch.messages >= limits::SMALL_ENTRY_MESSAGES || self.held.is_some() {
                 return batch.items;
             }
             tokio::select! {

@@ -27,7 +27,7 @@ pub(super) struct ElectionView {
     /// A leader was heard within the lease, or this node leads.
     pub led: bool,
     /// This node is drained and lets the others campaign.
-    pub spared: bool,
+    pub drained: bool,
     /// Term and Raft ID of the candidate (maybe this node) that got this node's vote, as long as
     /// that candidate does not lead. It may be about to.
     pub voted: Option<(u64, u64)>,
@@ -78,7 +78,7 @@ impl Elections {
         chance: f64,
     ) -> Vec<ElectionStep> {
         let mut steps = Vec::new();
-        let allowed = view.majority() && !view.spared;
+        let allowed = view.majority() && !view.drained;
         if allowed != self.allowed {
             self.allowed = allowed;
             steps.push(ElectionStep::Allow(allowed));
@@ -130,13 +130,13 @@ mod tests {
     #[test]
     fn a_drained_node_leaves_it_to_the_others_for_a_while() {
         let (mut elections, now) = (Elections::default(), Instant::now());
-        let spared = ElectionView { spared: true, ..view(&[1, 2, 3]) };
+        let drained = ElectionView { drained: true, ..view(&[1, 2, 3]) };
         assert_eq!(
             elections.on_view(&view(&[1, 2, 3]), now, 0.0),
             [ElectionStep::Allow(true), ElectionStep::Elect]
         );
         assert_eq!(
-            elections.on_view(&spared, now, 0.0),
+            elections.on_view(&drained, now, 0.0),
             [ElectionStep::Allow(false)],
             "nor by a timer"
         );

@@ -257,7 +257,7 @@ fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
         configs: metrics.membership_config.get_joint_config().clone(),
         live: ctx.live(),
         led: heard || leads,
-        spared: !leads && defers_elections(ctx),
+        drained: !leads && defers_elections(ctx),
         voted: vote.map(|id| (id.term, id.voted_for)),
     }
 }

@@ -99,7 +99,7 @@ impl Node {
         ));
         let mesh_token = token.child_token();
         let mesh = lifecycle::connect(&ctx, &handler, mesh_token.clone())?;
-        let (say, status) = watch::channel(status::statement(&ctx));
+        let (say, status) = watch::channel(status::current(&ctx));
         let (beat, beats) = watch::channel(0);
         let tasks = TaskTracker::new();
         let inner = NodeInner { ctx, proposals, reader, admissions, status, beats, tasks, token };

@@ -30,7 +30,7 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     loop {
         let change = next_change(&ctx);
         ctx.conditions.update_room(&ctx);
-        let mut now = statement(&ctx);
+        let mut now = current(&ctx);
         follow(&ctx, &mut history, &mut now);
         if now.members != members {
             note_members(&ctx, &members, &now);
@@ -65,7 +65,7 @@ fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
 }
 
 /// The node's current status.
-pub(super) fn statement(ctx: &NodeContext) -> NodeStatus {
+pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
     let mut status = NodeStatus {
         // Until the cluster is founded, the servers of `nodes.conf` count as voters.
         role: if ctx.config.rejoin { Role::Learner } else { Role::Follower },

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SAID: [Reason; 12] = [
+const SELF_REPORTED: [Reason; 12] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -239,7 +239,7 @@ fn of_node(
         return reasons;
     };
     let said = |reason: &Reason| status.reasons.iter().any(|code| code == reason.code());
-    reasons.extend(SAID.into_iter().filter(said));
+    reasons.extend(SELF_REPORTED.into_iter().filter(said));
     compared(rows, status, &mut reasons);
     if is_skewed(rows, row) {
         reasons.insert(Reason::ClockSkew);

@@ -12,7 +12,7 @@ use std::time::Duration;
 /// Maximum number of events kept: the first pages of all servers in a cluster.
 const MOST: usize = limits::NODES * limits::EVENTS_PAGE;
 /// Maximum number of events kept when the whole history is requested: all that the servers store.
-const MOST_OF_PAST: usize = limits::NODES * 2 * limits::EVENTS;
+const MAX_HISTORY: usize = limits::NODES * 2 * limits::EVENTS;
 /// If a clock's offset differs by more than this from the best measurement, the clock was adjusted.
 const STEP_MS: u64 = 100;
 
@@ -28,7 +28,7 @@ pub(crate) struct Timeline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct ClockOffset {
     skew_ms: i64,
-    doubt_ms: u64,
+    uncertainty_ms: u64,
 }
 
 /// An event with its time by the local clock.
@@ -159,7 +159,8 @@ impl Timeline {
     pub(crate) fn at_ms(&self, event: &Event) -> u64 {
         let clock = self.clocks.get(&event.seat);
         // A difference within the measurement error is ignored: nodes on one machine share a clock.
-        let skew = clock.filter(|c| c.skew_ms.unsigned_abs() > c.doubt_ms).map_or(0, |c| c.skew_ms);
+        let skew =
+            clock.filter(|c| c.skew_ms.unsigned_abs() > c.uncertainty_ms).map_or(0, |c| c.skew_ms);
         event.at_ms.saturating_add_signed(skew.saturating_neg())
     }
 
@@ -198,11 +199,13 @@ impl Timeline {
     /// Keeps the clock measurement with the smallest error.
     fn measure(&mut self, node_id: u32, row: &NodeReport) {
         let (Some(skew_ms), Some(trip)) = (row.skew_ms, row.round_trip) else { return };
-        let doubt = Duration::div_f64(trip, 2.0).as_millis() + 1;
-        let new = ClockOffset { skew_ms, doubt_ms: u64::try_from(doubt).unwrap_or(u64::MAX) };
+        let uncertainty = Duration::div_f64(trip, 2.0).as_millis() + 1;
+        let new =
+            ClockOffset { skew_ms, uncertainty_ms: u64::try_from(uncertainty).unwrap_or(u64::MAX) };
         let better = self.clocks.get(&node_id).is_none_or(|old| {
             let moved = old.skew_ms.abs_diff(new.skew_ms);
-            new.doubt_ms <= old.doubt_ms || moved > old.doubt_ms + new.doubt_ms + STEP_MS
+            new.uncertainty_ms <= old.uncertainty_ms
+                || moved > old.uncertainty_ms + new.uncertainty_ms + STEP_MS
         });
         if better {
             self.clocks.insert(node_id, new);
@@ -210,7 +213,7 @@ impl Timeline {
     }
 
     fn forget(&mut self) {
-        let most = if self.whole_past { MOST_OF_PAST } else { MOST };
+        let most = if self.whole_past { MAX_HISTORY } else { MOST };
         if self.kept.len() <= most {
             return;
         }

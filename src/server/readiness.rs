@@ -146,9 +146,9 @@ mod tests {
         assert_eq!(Readiness::of(&well, None, large, fast), all_is_well);
         assert_eq!(Readiness::of(&well, None, disk(500), fast), all_is_well);
         let gone = StopReason::Unavailable("the database cannot be reached: refused".into());
-        let standing = Readiness::of(&well, Some(&gone), None, fast);
-        assert_eq!((standing.ready, standing.why), (false, gone.to_string()));
-        assert_eq!(standing.reasons, [Reason::StorageUnavailable]);
+        let readiness = Readiness::of(&well, Some(&gone), None, fast);
+        assert_eq!((readiness.ready, readiness.why), (false, gone.to_string()));
+        assert_eq!(readiness.reasons, [Reason::StorageUnavailable]);
         let ms = |ms| Some(Duration::from_millis(ms));
         let cases = [
             (NodeStatus { role: Role::Learner, ..well.clone() }, fast, 500, Reason::Learner, false),
@@ -175,9 +175,9 @@ mod tests {
             (well.clone(), slow(ms(1), ms(400)), 500, Reason::SlowDisk, true),
         ];
         for (node, syncs, free, reason, ready) in cases {
-            let standing = Readiness::of(&node, Some(&StopReason::Shutdown), disk(free), syncs);
-            assert_eq!((standing.reasons, standing.ready), (vec![reason], ready));
-            assert!(!standing.why.is_empty());
+            let readiness = Readiness::of(&node, Some(&StopReason::Shutdown), disk(free), syncs);
+            assert_eq!((readiness.reasons, readiness.ready), (vec![reason], ready));
+            assert!(!readiness.why.is_empty());
         }
     }
 }

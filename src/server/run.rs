@@ -355,7 +355,7 @@ impl Supervisor {
         let is_poisoned = reason.is_some() && ctx.setup.state.integrity().poison().is_some();
         if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
             ctx.stop.cancel();
-            self.responder = Some(Responder::open(self.listener.clone(), status::statement(&ctx)));
+            self.responder = Some(Responder::open(self.listener.clone(), status::current(&ctx)));
         }
         self.phase.send_replace(match &self.responder {
             Some(responder) => admin::ServerPhase::Unavailable(responder.status()),

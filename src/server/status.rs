@@ -34,11 +34,11 @@ pub(super) fn leader(ctx: &ServerContext) -> ServerMsg {
 
 /// This server's status.
 #[must_use]
-pub(super) fn statement(ctx: &ServerContext) -> Status {
+pub(super) fn current(ctx: &ServerContext) -> Status {
     let node = ctx.status();
     let disk = ctx.store.disk();
     let syncs = ctx.node.syncs();
-    let standing = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs)
+    let readiness = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs)
         .with(ctx.setup.state.integrity().reason());
     let mark = ctx.store.checkpoint();
     let (cluster, generation) = ctx.setup.state.identity().unwrap_or_default();
@@ -75,9 +75,9 @@ pub(super) fn statement(ctx: &ServerContext) -> Status {
         links: links.collect(),
         fsyncs: ctx.store.syncs(),
         resident_bytes: process::resident_bytes().unwrap_or(0),
-        ready: Some(standing.ready),
-        reasons: standing.reasons.iter().map(|reason| reason.code().to_owned()).collect(),
-        why: standing.why,
+        ready: Some(readiness.ready),
+        reasons: readiness.reasons.iter().map(|reason| reason.code().to_owned()).collect(),
+        why: readiness.why,
         now_ms: now_ms(),
         uptime_ms: ms(ctx.started.elapsed()),
         draining: node.draining,
@@ -103,7 +103,7 @@ pub(super) fn statement(ctx: &ServerContext) -> Status {
 /// The status with the events after this ID, as many as fit into one answer.
 #[must_use]
 pub(super) fn answer(ctx: &ServerContext, events_after: Option<u64>) -> Status {
-    let mut status = statement(ctx);
+    let mut status = current(ctx);
     if let Some(after) = events_after {
         let new = ctx.node.events_after(after);
         status.events = new.iter().map(|e| event(ctx.setup.node_id, e)).collect();

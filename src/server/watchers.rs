@@ -76,7 +76,7 @@ pub(super) async fn disk(ctx: Arc<ServerContext>) {
         let mut troubles = DiskProblems::default();
         loop {
             sleep(DISK_POLL_INTERVAL).await;
-            let codes = status::statement(&ctx).reasons;
+            let codes = status::current(&ctx).reasons;
             let now =
                 DISK_REASONS.into_iter().filter(|r| codes.iter().any(|code| code == r.code()));
             for (reason, begins) in troubles.on_check(now.collect(), Instant::now()) {

@@ -12,20 +12,20 @@ const OWN: &str = "rustchat";
 
 /// An I/O error with the operation and the path that failed.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot {deed} {}: {error}", path.display())]
+#[error("cannot {action} {}: {error}", path.display())]
 struct FileError {
-    deed: &'static str,
+    action: &'static str,
     path: PathBuf,
     error: io::Error,
 }
 
 /// Adds operation and path to an error, unless it has them already; `deed` as in "cannot open
 /// PATH".
-pub(crate) fn attempt(deed: &'static str, path: &Path, error: io::Error) -> io::Error {
+pub(crate) fn attempt(action: &'static str, path: &Path, error: io::Error) -> io::Error {
     if attempt_of(&error).is_some() {
         return error;
     }
-    io::Error::new(error.kind(), FileError { deed, path: path.to_owned(), error })
+    io::Error::new(error.kind(), FileError { action, path: path.to_owned(), error })
 }
 
 fn attempt_of(error: &io::Error) -> Option<&FileError> {

@@ -7,9 +7,9 @@ use std::fmt;
 use tracing_subscriber::layer::SubscriberExt;
 
 /// An error whose text comes from another party.
-struct Theirs<'a>(&'a str);
+struct ForeignError<'a>(&'a str);
 
-impl fmt::Display for Theirs<'_> {
+impl fmt::Display for ForeignError<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0)
     }
@@ -17,9 +17,9 @@ impl fmt::Display for Theirs<'_> {
 
 /// Logs `text` as a message and in every kind of field.
 fn log(text: &str) {
-    let span = tracing::info_span!("session", peer = text, why = %Theirs(text));
+    let span = tracing::info_span!("session", peer = text, why = %ForeignError(text));
     let _in = span.enter();
-    tracing::info!(name = text, error = %Theirs(text), debug = ?text, "they say {text}");
+    tracing::info!(name = text, error = %ForeignError(text), debug = ?text, "they say {text}");
     tracing::warn!("{text}");
 }
 

@@ -187,7 +187,7 @@ pub enum WriteHalf {
 
 /// Rewords the library's error for a connection that ended without a TLS closure, because people
 /// read it: the connection was cut, or the other process died.
-fn plainly(error: io::Error) -> io::Error {
+fn explain_eof(error: io::Error) -> io::Error {
     match error.kind() {
         io::ErrorKind::UnexpectedEof => io::Error::new(error.kind(), "closed unexpectedly"),
         _ => error,
@@ -202,8 +202,8 @@ impl AsyncRead for ReadHalf {
     ) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Plain(half) => Pin::new(half).poll_read(cx, into),
-            Self::Tls(half) => Pin::new(half).poll_read(cx, into).map_err(plainly),
-            Self::Within(half) => Pin::new(half).poll_read(cx, into).map_err(plainly),
+            Self::Tls(half) => Pin::new(half).poll_read(cx, into).map_err(explain_eof),
+            Self::Within(half) => Pin::new(half).poll_read(cx, into).map_err(explain_eof),
         }
     }
 }

@@ -89,15 +89,15 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     /// Limits the time for receiving a frame (`limits::FRAME_TIME`, more for long frames). When it
     /// runs out, [`FrameReader::next`] fails with `TimedOut`.
-    pub fn hurry(&mut self) {
+    pub fn require_minimum_rate(&mut self) {
         self.pace = Some(MinimumRate::default());
     }
 
     /// Extends the time limit by a time in which nobody read, because the sender is not to blame
     /// for it.
-    pub fn excuse(&mut self, unread: Duration) {
+    pub fn extend_deadline(&mut self, unread: Duration) {
         if let Some(pace) = &mut self.pace {
-            pace.excuse(unread);
+            pace.extend_deadline(unread);
         }
     }
 

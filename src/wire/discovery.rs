@@ -72,11 +72,11 @@ pub fn encode_question(question: &Question) -> Bytes {
     convert::write(&message)
 }
 
-/// Decodes a question. Rejects one that is shorter than [`limits::QUESTION_LEAST`]: its answer
+/// Decodes a question. Rejects one that is shorter than [`limits::DISCOVERY_MIN_BYTES`]: its answer
 /// could be longer, and a forged sender address would then send more to others than the attacker
 /// sends.
 pub fn decode_question(datagram: &[u8]) -> Result<Question, WireError> {
-    if datagram.len() < limits::QUESTION_LEAST {
+    if datagram.len() < limits::DISCOVERY_MIN_BYTES {
         return Err(WireError::Field("padding"));
     }
     let q: pb::Question = convert::read(Bytes::copy_from_slice(datagram))?;

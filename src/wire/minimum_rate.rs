@@ -24,7 +24,7 @@ impl MinimumRate {
     }
 
     /// Extends the time limit by a time in which nobody read.
-    pub(super) fn excuse(&mut self, unread: Duration) {
+    pub(super) fn extend_deadline(&mut self, unread: Duration) {
         self.begun = self.begun.map(|(first, last)| (first + unread, last + unread));
     }
 
@@ -78,7 +78,7 @@ mod tests {
         pace.on_frame(true);
         pace.on_frame(true);
         assert_eq!(pace.deadline(None), Some(start + STEP + FRAME_TIME));
-        pace.excuse(STEP * 5);
+        pace.extend_deadline(STEP * 5);
         assert_eq!(pace.deadline(None), Some(start + STEP * 6 + FRAME_TIME));
         pace.on_frame(false);
         assert_eq!(pace.deadline(None), None);

@@ -89,7 +89,7 @@ fn devices(cluster: &Cluster, person: &Person) -> Vec<Value> {
 }
 
 /// Waits until the server ends this session because it does not know the device.
-fn is_put_out(raw: &mut Raw) {
+fn await_revocation(raw: &mut Raw) {
     let refusal = raw.until("the session is ended", |message| match message {
         ServerMsg::Refused { request: 0, refusal, .. } => Some(refusal),
         _ => None,
@@ -117,7 +117,7 @@ fn a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again(stores: 
     account(&cluster, &alice, 64, &["devices", "--revoke", "ff00"]);
     let said = account(&cluster, &alice, 0, &["devices", "--revoke", "abab"]);
     assert!(said.contains("abababababab is revoked"), "{said}");
-    is_put_out(&mut laptop);
+    await_revocation(&mut laptop);
     let listed = devices(&cluster, &alice);
     assert_eq!(listed[1]["id"].as_str(), Some(&*device.to_string()));
     assert_eq!(listed[1]["revoked"], true);
@@ -185,7 +185,7 @@ fn another_password_logs_the_other_devices_out(stores: Stores) {
     passwd(0, "new", &[]);
     // The same change once more, as after a lost answer.
     passwd(0, "password", &[]);
-    is_put_out(&mut laptop);
+    await_revocation(&mut laptop);
     let old = cluster.person("alice").elsewhere("thief").known();
     refused(&old, &[]);
     old.with_password("a better one").register();

@@ -1,7 +1,7 @@
 //! Backups are complete and reveal any damage. A restored backup becomes a new cluster, whose old
 //! clients neither miss nor repeat a message.
 
-use crate::harness::{Cluster, Person, Said, Stores, ends, over_every_store, wait_until};
+use crate::harness::{Cluster, Person, PrintedMessage, Stores, ends, over_every_store, wait_until};
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -196,14 +196,14 @@ fn an_online_backup_counts_only_when_complete() {
 
 /// Everything that the user receives, up to `last`.
 #[track_caller]
-fn hears(person: &Person, last: &str) -> Vec<Said> {
+fn hears(person: &Person, last: &str) -> Vec<PrintedMessage> {
     let tail = person.tail();
     let what = format!("{} hears {last:?}", person.name);
     wait_until(SOON, &what, || tail.said().iter().any(|said| said.text == last).then_some(()));
     tail.end()
 }
 
-fn said(all: &[Said]) -> Vec<&str> {
+fn said(all: &[PrintedMessage]) -> Vec<&str> {
     all.iter().map(|said| said.text.as_str()).collect()
 }
 

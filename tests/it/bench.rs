@@ -175,23 +175,23 @@ fn came_back(kill: &Value, clients: f64) {
 fn idle_clients_come_back_when_their_server_is_killed() {
     let words = ["connections", "--clients", "30", "--idle", "1"];
     let bounds = ["--max-client-bytes", "1000000000", "--max-resume", "0.000001"];
-    let (code, crowd) = report(&[&words[..], &bounds].concat());
-    assert_eq!((code, &crowd["job"]), (Some(1), &"connections".into()), "{crowd}");
-    assert_eq!((&crowd["clients"], &crowd["tls"]), (&30.into(), &true.into()), "{crowd}");
-    let why = crowd["verdict"]["why"].as_array().unwrap();
-    assert_eq!(why.len(), 2, "the follower's clients and the leader's: {crowd}");
+    let (code, result) = report(&[&words[..], &bounds].concat());
+    assert_eq!((code, &result["job"]), (Some(1), &"connections".into()), "{result}");
+    assert_eq!((&result["clients"], &result["tls"]), (&30.into(), &true.into()), "{result}");
+    let why = result["verdict"]["why"].as_array().unwrap();
+    assert_eq!(why.len(), 2, "the follower's clients and the leader's: {result}");
     let resident = |field: &str| {
-        let all = crowd[field].as_array().unwrap().iter().filter_map(Value::as_u64);
+        let all = result[field].as_array().unwrap().iter().filter_map(Value::as_u64);
         all.collect::<Vec<_>>()
     };
     let [before, connected, idle] =
         ["resident_before", "resident_connected", "resident_idle"].map(resident);
-    assert!([&before, &connected, &idle].iter().all(|each| each.len() == 3), "{crowd}");
+    assert!([&before, &connected, &idle].iter().all(|each| each.len() == 3), "{result}");
     let more = idle.iter().sum::<u64>().saturating_sub(before.iter().sum());
-    assert_eq!(crowd["bytes_per_client"], more / 30, "{crowd}");
-    came_back(&crowd["follower"], 30.0);
-    came_back(&crowd["leader"], 30.0);
-    assert_ne!(crowd["follower"]["seat"], crowd["leader"]["seat"], "{crowd}");
+    assert_eq!(result["bytes_per_client"], more / 30, "{result}");
+    came_back(&result["follower"], 30.0);
+    came_back(&result["leader"], 30.0);
+    assert_ne!(result["follower"]["seat"], result["leader"]["seat"], "{result}");
     let words = ["connections", "--clients", "3", "--servers", "2"];
     let (code, out, err) = bench(&words);
     assert_eq!((code, out.as_str()), (Some(64), ""), "two servers are none when one is killed");

@@ -1,6 +1,6 @@
 //! Users write to each other while servers fail.
 
-use crate::harness::{LEADER, Said, Stores, over_every_store, wait_until};
+use crate::harness::{LEADER, PrintedMessage, Stores, over_every_store, wait_until};
 use std::time::Duration;
 
 over_every_store! {
@@ -17,7 +17,7 @@ fn lines(prefix: &str, count: usize) -> Vec<String> {
     (1..=count).map(|number| format!("{prefix} {number}")).collect()
 }
 
-fn spoken<'a>(said: &'a [Said], by: &str) -> Vec<&'a str> {
+fn spoken<'a>(said: &'a [PrintedMessage], by: &str) -> Vec<&'a str> {
     said.iter().filter(|said| said.from == by).map(|said| said.text.as_str()).collect()
 }
 

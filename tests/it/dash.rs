@@ -41,11 +41,11 @@ fn role(screen: &str, node_id: u32) -> Option<String> {
 fn quit(mut terminal: Terminal) {
     terminal.keys("q");
     assert_eq!(terminal.ended(SOON), 0);
-    given_back(&terminal);
+    await_restored(&terminal);
 }
 
 /// The program's last output may still be on its way.
-fn given_back(terminal: &Terminal) {
+fn await_restored(terminal: &Terminal) {
     wait_until(SOON, "the terminal is given back", || (!terminal.is_full_screen()).then_some(()));
 }
 
@@ -118,7 +118,7 @@ fn the_terminal_is_restored_and_small_sizes_work() {
         assert!(screen.is_full_screen());
         signal(screen.pid(), name);
         assert_eq!(screen.ended(SOON), 0, "{name}");
-        given_back(&screen);
+        await_restored(&screen);
     }
     let screen = dash(&cluster, &[]);
     screen.wait_for(SOON, " OK");

@@ -2,7 +2,7 @@
 //! server, and markers. A client that stops reading is not disconnected.
 
 use crate::harness::{
-    Cluster, NodeStatus, Raw, Said, Stores, over_every_store, texts, wait_until, watch,
+    Cluster, NodeStatus, PrintedMessage, Raw, Stores, over_every_store, texts, wait_until, watch,
 };
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{ConversationId, DeviceId};
@@ -249,7 +249,7 @@ fn a_device_prints_what_another_one_has_read_meanwhile() {
         let output = phone.run(&["--tail", "--all", "--json", "--count", count], &[]);
         let (out, err) = texts(&output);
         assert!(output.status.success(), "{out}{err}");
-        out.lines().map(|line| Said::read(line).text).collect::<Vec<_>>()
+        out.lines().map(|line| PrintedMessage::read(line).text).collect::<Vec<_>>()
     };
     bob.send("alice", &["zero"]);
     assert_eq!(print("1"), ["zero"]);

@@ -4,7 +4,9 @@
 
 mod rogue;
 
-use crate::harness::{Cluster, Person, Raw, Said, Terminal, ends, program, texts, wait_until};
+use crate::harness::{
+    Cluster, Person, PrintedMessage, Raw, Terminal, ends, program, texts, wait_until,
+};
 use bytes::Bytes;
 use rogue::Rogue;
 use rustchat::chat::ids::DeviceId;
@@ -75,10 +77,10 @@ fn a_device_resumes_as_a_guest_and_again_at_home() {
     assert_eq!(device(&sent[0].id), device(&back[0].id), "it is the same device");
     let tail = bob.tail();
     alice.send("bob", &["four"]);
-    let until_four = |all: &Vec<Said>| all.last().is_some_and(|said| said.text == "four");
+    let until_four = |all: &Vec<PrintedMessage>| all.last().is_some_and(|said| said.text == "four");
     let news = (1..).map(|count| tail.wait_for(count, SOON)).find(until_four).unwrap();
     tail.end();
-    let old = |said: &Said| ["one", "two", "three"].contains(&said.text.as_str());
+    let old = |said: &PrintedMessage| ["one", "two", "three"].contains(&said.text.as_str());
     assert!(!news.iter().any(old), "what was read there is not new here: {news:?}");
     let text: Vec<_> = alice.tail().wait_for(3, SOON).into_iter().map(|said| said.text).collect();
     assert_eq!(text, ["from west", "from home", "four"]);

@@ -1,6 +1,6 @@
 //! Two clusters with their own keys and administrators, whose users write to each other.
 
-use crate::harness::{Cluster, LEADER, Said, Stores, over_every_store, wait_until};
+use crate::harness::{Cluster, LEADER, PrintedMessage, Stores, over_every_store, wait_until};
 use crate::rooms;
 use crate::support::tcp_proxy::{Flow, TcpProxy};
 use std::time::Duration;
@@ -32,7 +32,7 @@ fn trust(one: &Cluster, other: &Cluster) {
     one.trusts(other.address(other.leader().node_id), &other.fingerprint());
 }
 
-fn texts(said: &[Said], by: &str) -> Vec<String> {
+fn texts(said: &[PrintedMessage], by: &str) -> Vec<String> {
     said.iter().filter(|said| said.from == by).map(|said| said.text.clone()).collect()
 }
 
@@ -48,7 +48,7 @@ fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
     let sent = alice.send("bob@east", &["hello bob", "how is the east?"]);
     let heard = hears_b.wait_for(2, SOON);
     assert_eq!(texts(&heard, "alice@west"), ["hello bob", "how is the east?"]);
-    let ids = |said: &[Said]| said.iter().map(|said| said.id.clone()).collect::<Vec<_>>();
+    let ids = |said: &[PrintedMessage]| said.iter().map(|said| said.id.clone()).collect::<Vec<_>>();
     assert_eq!(ids(&heard), ids(&sent), "a message has the same id everywhere");
 
     let hears_a = alice.tail();
@@ -276,7 +276,7 @@ fn a_shared_room_has_one_order_on_both_sides_of_a_line_that_is_cut() {
     let (at_home, away) = (at_home.end(), away.end());
     assert_eq!(texts(&at_home, "alice"), from_west, "once and in order");
     assert_eq!(texts(&at_home, "bob@east"), from_east, "once and in order");
-    let order = |said: &[Said]| -> Vec<(String, String)> {
+    let order = |said: &[PrintedMessage]| -> Vec<(String, String)> {
         said.iter().map(|said| (said.id.clone(), said.text.clone())).collect()
     };
     assert_eq!(order(&at_home), order(&away));

@@ -2,7 +2,7 @@
 //! fall silent. What they cost in memory and time is bounded, and others are served in the
 //! meantime.
 
-use crate::harness::crowd::{Stranger, allow_files, connect_from};
+use crate::harness::nonblocking::{NonblockingClient, allow_files, connect_from};
 use crate::harness::{Cluster, Raw, texts, wait_until};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::DeviceId;
@@ -30,7 +30,7 @@ fn handshake() -> Vec<u8> {
 /// A client that is slow in one particular way.
 struct Slow {
     way: &'static str,
-    stranger: Stranger,
+    stranger: NonblockingClient,
     /// What the client sends, byte by byte, over and over.
     drip: Vec<u8>,
     sent: usize,
@@ -38,7 +38,7 @@ struct Slow {
 }
 
 impl Slow {
-    fn new(way: &'static str, stranger: Stranger, drip: &[u8], within: Duration) -> Self {
+    fn new(way: &'static str, stranger: NonblockingClient, drip: &[u8], within: Duration) -> Self {
         Self { way, stranger, drip: drip.to_vec(), sent: 0, within }
     }
 
@@ -54,8 +54,8 @@ impl Slow {
 fn slow_or_silent_logins_time_out() {
     let cluster = Cluster::start(1);
     let address = cluster.address(cluster.leader().node_id);
-    let bare = || Stranger::bare(cluster.elsewhere(0), address).unwrap();
-    let open = || Stranger::from(cluster.elsewhere(0), address).unwrap();
+    let bare = || NonblockingClient::bare(cluster.elsewhere(0), address).unwrap();
+    let open = || NonblockingClient::from(cluster.elsewhere(0), address).unwrap();
     let mut owner = Raw::connect(address, DeviceId([1; 16]));
     owner.register("alice", "a long password");
     owner.resume(vec![]);
@@ -63,12 +63,12 @@ fn slow_or_silent_logins_time_out() {
         let mut raw = Raw::connect(address, DeviceId([n; 16]));
         raw.login("alice", "a long password");
         raw.resume(vec![]);
-        raw.into_stranger()
+        raw.into_nonblocking()
     };
     let mut begun = header(limits::FRAME_BEFORE_LOGIN).to_vec();
     begun.extend([0; 200]);
     let (short, long) = (limits::FRAME_TIME, limits::CLIENT_SILENCE);
-    let welcomed = Raw::connect(address, DeviceId([2; 16])).into_stranger();
+    let welcomed = Raw::connect(address, DeviceId([2; 16])).into_nonblocking();
     let ping = [0, 0, 0, 4, 0x52, 2, 8, 1];
     let begin = Instant::now();
     let mut slow = vec![
@@ -122,16 +122,16 @@ fn promises_of_large_frames_cost_no_memory() {
         let mut raw = Raw::connect(address, DeviceId([n; 16]));
         raw.login("alice", "a long password");
         raw.resume(vec![]);
-        raw.into_stranger()
+        raw.into_nonblocking()
     };
-    let mut inside: Vec<Stranger> = (0..MEMBERS).map(member).collect();
+    let mut inside: Vec<NonblockingClient> = (0..MEMBERS).map(member).collect();
     let before = resident(&cluster);
     inside.iter_mut().for_each(|member| member.say(&header(limits::FRAME_CLIENT)));
-    let mut outside: Vec<Stranger> = (0..PROMISES - usize::from(MEMBERS))
+    let mut outside: Vec<NonblockingClient> = (0..PROMISES - usize::from(MEMBERS))
         .filter_map(|n| {
             let source = cluster.elsewhere(u8::try_from(n % 40).unwrap());
             // A client without a free slot may be disconnected before it can announce anything.
-            let mut stranger = Stranger::from(source, address).ok()?;
+            let mut stranger = NonblockingClient::from(source, address).ok()?;
             stranger.say(&header(limits::FRAME_BEFORE_LOGIN));
             Some(stranger)
         })
@@ -160,7 +160,7 @@ const SOURCES: usize = 20;
 /// Clients that send one byte of a handshake now and then, and reconnect whenever they are
 /// disconnected, until `enough` is set. Counts the connections in `made`.
 fn drip(cluster: &Cluster, servers: &[SocketAddr], enough: &AtomicBool, made: &AtomicUsize) {
-    let mut strangers: Vec<Option<(Stranger, usize)>> = (0..DRIPS).map(|_| None).collect();
+    let mut strangers: Vec<Option<(NonblockingClient, usize)>> = (0..DRIPS).map(|_| None).collect();
     let handshake = handshake();
     while !enough.load(Ordering::Relaxed) {
         for (n, stranger) in strangers.iter_mut().enumerate() {
@@ -170,7 +170,8 @@ fn drip(cluster: &Cluster, servers: &[SocketAddr], enough: &AtomicBool, made: &A
             if stranger.as_mut().is_none_or(|(stranger, _)| stranger.is_out()) {
                 let source = cluster.elsewhere(u8::try_from(n % SOURCES).unwrap());
                 let server = servers[n / SOURCES % servers.len()];
-                *stranger = Stranger::bare(source, server).ok().map(|stranger| (stranger, 0));
+                *stranger =
+                    NonblockingClient::bare(source, server).ok().map(|stranger| (stranger, 0));
                 made.fetch_add(usize::from(stranger.is_some()), Ordering::Relaxed);
             }
             if let Some((stranger, said)) = stranger {
@@ -193,7 +194,7 @@ fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
     let servers = [before.node_id, follower].map(|node_id| cluster.address(node_id));
     let (enough, made) = (AtomicBool::new(false), AtomicUsize::new(0));
     std::thread::scope(|scope| {
-        let _until_the_end = Enough(&enough);
+        let _until_the_end = SetOnDrop(&enough);
         scope.spawn(|| drip(&cluster, &servers, &enough, &made));
         wait_until(Duration::from_secs(60), "all of them have connected", || {
             (made.load(Ordering::Relaxed) >= DRIPS).then_some(())
@@ -260,7 +261,7 @@ fn password_guessing_blocks_no_login_and_causes_no_election() {
     cluster.person("alice").register();
     let (enough, counts) = (AtomicBool::new(false), Default::default());
     std::thread::scope(|scope| {
-        let _until_the_end = Enough(&enough);
+        let _until_the_end = SetOnDrop(&enough);
         for n in 0..GUESSERS {
             let (from, enough, counts) = (cluster.elsewhere(n % 20), &enough, &counts);
             scope.spawn(move || guess(from, address, enough, counts));
@@ -286,9 +287,9 @@ fn password_guessing_blocks_no_login_and_causes_no_election() {
 }
 
 /// Sets the flag when dropped, so also if the test fails.
-struct Enough<'a>(&'a AtomicBool);
+struct SetOnDrop<'a>(&'a AtomicBool);
 
-impl Drop for Enough<'_> {
+impl Drop for SetOnDrop<'_> {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Relaxed);
     }

@@ -1,7 +1,7 @@
 //! The documents that people find in the database after a chat: what was sent, to whom, and what
 //! was read.
 
-use crate::harness::{Cluster, Documents, Raw, Said, Stores, wait_until};
+use crate::harness::{Cluster, Documents, PrintedMessage, Raw, Stores, wait_until};
 use mongodb::bson::{Bson, DateTime, Document, doc};
 use rustchat::chat::ids::DeviceId;
 use rustchat::wire::message::{ClientMsg, MarkEntry, ServerMsg};
@@ -49,7 +49,7 @@ fn the_documents_say_what_was_sent_through_the_chat() {
 }
 
 #[track_caller]
-fn assert_says(message: &Document, said: &Said) {
+fn assert_says(message: &Document, said: &PrintedMessage) {
     let text = |field: &str| message.get_str(field).unwrap();
     assert_eq!((text("from"), text("text")), (&*said.from, &*said.text));
     assert_eq!(text("to"), if said.from == "alice" { "bob" } else { "alice" });

@@ -1,7 +1,7 @@
 //! One server with MongoDB and two with data directories. Either kind can lead, and can catch up
 //! from the other.
 
-use crate::harness::{Cluster, LEADER, Person, Said, Stores, wait_until};
+use crate::harness::{Cluster, LEADER, Person, PrintedMessage, Stores, wait_until};
 use std::time::Duration;
 
 /// The server with MongoDB.
@@ -92,7 +92,7 @@ fn with_all(cluster: &Cluster) -> u32 {
 /// Makes `node_id` the leader. All three servers are up before and after. Another server misses a
 /// message and the third one is killed, so that of the remaining two only `node_id` has the
 /// message.
-fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec<Said>) {
+fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec<PrintedMessage>) {
     let others: Vec<_> = cluster.node_ids().into_iter().filter(|other| *other != node_id).collect();
     cluster.kill(others[0]);
     with(cluster, 2);
@@ -107,7 +107,13 @@ fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec
 }
 
 /// While `to` is down, it misses so much that the leader `from` has to send it a snapshot.
-fn catch_up(cluster: &mut Cluster, from: u32, to: u32, alice: &Person, sent: &mut Vec<Said>) {
+fn catch_up(
+    cluster: &mut Cluster,
+    from: u32,
+    to: u32,
+    alice: &Person,
+    sent: &mut Vec<PrintedMessage>,
+) {
     let text = "x".repeat(1000);
     let tries = cluster.logged(from, "sending a snapshot failed").len();
     for _ in 0..GOES {

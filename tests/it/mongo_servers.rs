@@ -192,9 +192,9 @@ fn a_scripted_server_provokes_the_drivers_errors() {
             let client = Client::with_uri_str(uri).await.unwrap();
             insert(&client.database("any"), "a").await.unwrap_err()
         };
-        let wrong = error(Script::NobodyIsLetIn, "bob:secret@").await;
+        let wrong = error(Script::RefusesLogins, "bob:secret@").await;
         assert!(matches!(*wrong.kind, ErrorKind::Authentication { .. }), "{wrong:?}");
-        let none = error(Script::NobodyIsLetIn, "").await;
+        let none = error(Script::RefusesLogins, "").await;
         assert_eq!(code(&none), Some(13), "{none:?}");
         let old = error(Script::OldVersion, "").await;
         assert!(matches!(*old.kind, ErrorKind::ServerSelection { .. }), "{old:?}");

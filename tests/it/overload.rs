@@ -47,7 +47,7 @@ fn an_address_that_has_its_share_displaces_itself_alone() {
     let (greedy, modest) = (cluster.elsewhere(0), cluster.elsewhere(1));
     let device = DeviceId([2; 16]);
     let mut other = Raw::open_from(modest, address, device);
-    let mut crowd: Vec<Raw> = (0..limits::PENDING_LOGINS_PER_ADDRESS)
+    let mut idle_clients: Vec<Raw> = (0..limits::PENDING_LOGINS_PER_ADDRESS)
         .map(|_| Raw::open_from(greedy, address, device))
         .collect();
     wait_until(Duration::from_secs(10), "the oldest of them is evicted", || {
@@ -59,7 +59,7 @@ fn an_address_that_has_its_share_displaces_itself_alone() {
             said => panic!("a full server answered {said:?}"),
         }
     });
-    let told = crowd.remove(0).try_receive();
+    let told = idle_clients.remove(0).try_receive();
     assert!(matches!(told, Ok(ServerMsg::Busy { retry_after_ms: 1.. })), "{told:?}");
     other.hello(true);
     let said = other.try_receive();

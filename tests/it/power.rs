@@ -1,7 +1,7 @@
 //! Acknowledged messages survive when all servers are killed at once, and when only the disks of a
 //! majority are left.
 
-use crate::harness::{Cluster, Said, Stores, over_every_store, texts, wait_until};
+use crate::harness::{Cluster, PrintedMessage, Stores, over_every_store, texts, wait_until};
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 use std::time::Duration;
@@ -35,12 +35,13 @@ fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
     let mut acknowledged = Vec::new();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     while acknowledged.len() < 2000 {
-        acknowledged.push(Said::read(&lines.next().expect("a line a message").unwrap()));
+        acknowledged.push(PrintedMessage::read(&lines.next().expect("a line a message").unwrap()));
     }
     cluster.kill_all();
     child.kill().unwrap();
-    acknowledged
-        .extend(lines.map_while(Result::ok).filter(|l| l.ends_with('}')).map(|l| Said::read(&l)));
+    acknowledged.extend(
+        lines.map_while(Result::ok).filter(|l| l.ends_with('}')).map(|l| PrintedMessage::read(&l)),
+    );
     child.wait().unwrap();
     feeding.join().unwrap();
 

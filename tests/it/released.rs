@@ -97,7 +97,7 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         let program = old;
         let (old, new): (Vec<_>, Vec<_>) =
             texts.into_iter().partition(|text| text.ends_with("old"));
-        let heard = |said: Vec<crate::harness::Said>, from: &str| -> Vec<String> {
+        let heard = |said: Vec<crate::harness::PrintedMessage>, from: &str| -> Vec<String> {
             said.into_iter().filter(|said| said.from == from).map(|said| said.text).collect()
         };
         tail.wait_for(old.len(), SOON);

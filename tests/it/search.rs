@@ -1,7 +1,9 @@
 //! Searches and exports: on every server, by those who may read the messages.
 
 use crate::edits::change;
-use crate::harness::{Cluster, Person, Said, Stores, ends, over_every_store, texts, wait_until};
+use crate::harness::{
+    Cluster, Person, PrintedMessage, Stores, ends, over_every_store, texts, wait_until,
+};
 use crate::rooms::create;
 use std::time::Duration;
 
@@ -18,7 +20,7 @@ fn finds(person: &Person, words: &[&str], expected: &[&str]) {
     let found = || {
         let output = person.command("search", &[&["--json"], words].concat());
         let out = texts(&output).0;
-        let found: Vec<_> = out.lines().map(|line| Said::read(line).text).collect();
+        let found: Vec<_> = out.lines().map(|line| PrintedMessage::read(line).text).collect();
         let code = i32::from(expected.is_empty());
         (found == expected && output.status.code() == Some(code)).then_some(())
     };

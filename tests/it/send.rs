@@ -1,6 +1,8 @@
 //! `chat --send` and `chat --tail` in scripts: what can go wrong, and what is kept.
 
-use crate::harness::{Cluster, Said, Stores, ends, over_every_store, signal, texts, wait_until};
+use crate::harness::{
+    Cluster, PrintedMessage, Stores, ends, over_every_store, signal, texts, wait_until,
+};
 use rustchat::limits;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
@@ -197,7 +199,8 @@ fn a_tail_ends_after_as_many_messages_as_were_wanted() {
     for wanted in [&["one"][..], &["two", "three"]] {
         let count = wanted.len().to_string();
         let output = bob.run(&["--tail", "@alice", "--json", "--count", &count], &[]);
-        let said: Vec<_> = texts(&output).0.lines().map(|line| Said::read(line).text).collect();
+        let said: Vec<_> =
+            texts(&output).0.lines().map(|line| PrintedMessage::read(line).text).collect();
         assert_eq!(said, wanted, "{}", texts(&output).1);
     }
 }
@@ -238,7 +241,11 @@ fn a_reader_of_everything_goes_on_where_it_stopped() {
     desk.register();
     let everything = |count: &str| {
         let output = phone.run(&["--tail", "--all", "--json", "--count", count], &[]);
-        let said = texts(&output).0.lines().map(|line| Said::read(line).text).collect::<Vec<_>>();
+        let said = texts(&output)
+            .0
+            .lines()
+            .map(|line| PrintedMessage::read(line).text)
+            .collect::<Vec<_>>();
         said.join(" ")
     };
     alice.send("bob", &["one", "two"]);

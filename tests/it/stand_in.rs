@@ -1,7 +1,7 @@
 //! A client stays with the cluster that it knows. One that was restored, newly founded or renamed
 //! gets neither users nor messages, unless its administrator or the user agrees.
 
-use crate::harness::{Cluster, Talk, copy, ends, wait_until, watch};
+use crate::harness::{ChatProcess, Cluster, copy, ends, wait_until, watch};
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
@@ -25,7 +25,7 @@ fn id(cluster: &Cluster) -> String {
 
 /// While the known cluster is down, no client moves to the other one. Messages written in the
 /// meantime are delivered once it is back.
-fn stay(real: &mut Cluster, other: &Cluster, tail: &Talk, heard: usize, told: &str) {
+fn stay(real: &mut Cluster, other: &Cluster, tail: &ChatProcess, heard: usize, told: &str) {
     let alice = real.person("alice");
     real.kill(1);
     let during = alice.start_sending("bob", &["during".to_owned()]);

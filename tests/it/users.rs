@@ -1,6 +1,8 @@
 //! User administration: `rustchat user`, and invitations that are listed and revoked.
 
-use crate::harness::{Cluster, Person, Stores, Talk, ends, over_every_store, program, wait_until};
+use crate::harness::{
+    ChatProcess, Cluster, Person, Stores, ends, over_every_store, program, wait_until,
+};
 use crate::links::linked;
 use crate::rooms::create;
 use serde_json::{Value, json};
@@ -42,7 +44,7 @@ fn exported(cluster: &Cluster, name: &str) -> Vec<String> {
 }
 
 /// Starts a session, and waits until it is logged in.
-fn online(cluster: &Cluster, person: &Person) -> Talk {
+fn online(cluster: &Cluster, person: &Person) -> ChatProcess {
     let sent = cluster.person("carol").send(&person.name, &["ping"]);
     let tail = person.tail();
     wait_until(SOON, "the ping arrives", || {

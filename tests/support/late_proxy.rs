@@ -2,8 +2,8 @@
 //! network treats those that the client has given up: they arrive late, more than once, or out of
 //! order. It can also slow down the connection, and refuse logins.
 
-use super::place::Place;
 use super::scripted::{LARGEST_ANSWER, Script, WRITES, answer, error, hello, message, question};
+use super::subnet::Subnet;
 use mongodb::bson::{Document, doc};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -34,7 +34,7 @@ const OPEN: [(i32, &str); 4] = [
 
 /// What happens to a write on a disturbed connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum WriteFault {
     /// It is executed, and the client gets the answer.
     Done,
     /// It is executed, but the client gets an error.
@@ -44,7 +44,7 @@ enum Fate {
 }
 
 #[derive(Default)]
-struct State {
+struct ProxyState {
     /// Decides what happens to writes; `None` while the connection works.
     chance: Option<StdRng>,
     /// Writes that were executed, or may still be.
@@ -62,14 +62,14 @@ struct State {
     cuts: usize,
 }
 
-struct Shared {
+struct ProxyShared {
     target: SocketAddr,
     ended: AtomicBool,
-    state: Mutex<State>,
+    state: Mutex<ProxyState>,
 }
 
-impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
+impl ProxyShared {
+    fn state(&self) -> MutexGuard<'_, ProxyState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -100,19 +100,19 @@ impl Shared {
 /// The proxy. When dropped, it stops listening. Its connections end with the client's.
 pub struct LateProxy {
     address: SocketAddr,
-    shared: Arc<Shared>,
-    _place: Place,
+    shared: Arc<ProxyShared>,
+    _subnet: Subnet,
 }
 
 impl LateProxy {
     /// Starts in front of a server that needs no login.
     pub fn start(target: SocketAddr) -> Self {
-        let place = Place::take();
-        let listener = TcpListener::bind((place.host(1), PORT)).unwrap();
+        let subnet = Subnet::take();
+        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         let ended = AtomicBool::new(false);
-        let shared = Arc::new(Shared { target, ended, state: Mutex::default() });
+        let shared = Arc::new(ProxyShared { target, ended, state: Mutex::default() });
         let keeper = Arc::clone(&shared);
         std::thread::spawn(move || {
             while !keeper.ended.load(Ordering::Relaxed) {
@@ -129,7 +129,7 @@ impl LateProxy {
                 std::thread::spawn(move || while link.converse().is_some() {});
             }
         });
-        Self { address, shared, _place: place }
+        Self { address, shared, _subnet: subnet }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -192,10 +192,10 @@ impl Drop for LateProxy {
 
 /// A connection through the proxy.
 struct Link {
-    shared: Arc<Shared>,
+    shared: Arc<ProxyShared>,
     near: TcpStream,
     far: TcpStream,
-    /// The value of [`State::cuts`] when the connection began.
+    /// The value of [`ProxyState::cuts`] when the connection began.
     cuts: usize,
 }
 
@@ -213,13 +213,13 @@ impl Link {
             return self.near.write_all(&answer(&asked, &own)?).ok();
         }
         let writes = WRITES.contains(&command) || command == "renameCollection";
-        let fate = if writes { self.fate(&asked) } else { Fate::Done };
+        let fate = if writes { self.fate(&asked) } else { WriteFault::Done };
         let mut answered = Vec::new();
-        if !matches!(fate, Fate::Late(_)) {
+        if !matches!(fate, WriteFault::Late(_)) {
             self.far.write_all(&asked).ok()?;
             answered = message(&mut self.far, LARGEST_ANSWER)?;
         }
-        if let Fate::Unheard(why) | Fate::Late(why) = fate {
+        if let WriteFault::Unheard(why) | WriteFault::Late(why) = fate {
             let (code, name) = OPEN[why];
             answered = answer(&asked, &error(code, name, "The outcome is open."))?;
         }
@@ -247,21 +247,21 @@ impl Link {
     }
 
     /// Decides what happens to a write, and first delivers some of the earlier ones.
-    fn fate(&self, asked: &[u8]) -> Fate {
+    fn fate(&self, asked: &[u8]) -> WriteFault {
         let (fate, late) = {
             let mut state = self.shared.state();
-            let State { chance, kept, keeps, .. } = &mut *state;
+            let ProxyState { chance, kept, keeps, .. } = &mut *state;
             if *keeps || chance.is_some() {
                 kept.push_back(asked.to_vec());
                 if kept.len() > KEPT {
                     kept.pop_front();
                 }
             }
-            let Some(chance) = chance else { return Fate::Done };
+            let Some(chance) = chance else { return WriteFault::Done };
             let fate = match chance.random_range(0..10) {
-                0 => Fate::Unheard(chance.random_range(0..OPEN.len())),
-                1 => Fate::Late(chance.random_range(0..OPEN.len())),
-                _ => Fate::Done,
+                0 => WriteFault::Unheard(chance.random_range(0..OPEN.len())),
+                1 => WriteFault::Late(chance.random_range(0..OPEN.len())),
+                _ => WriteFault::Done,
             };
             let late = (0..chance.random_range(0..3))
                 .map(|_| kept[chance.random_range(0..kept.len())].clone())

@@ -6,11 +6,11 @@ pub mod hostile;
 #[cfg(feature = "mongodb")]
 pub mod late_proxy;
 pub mod mongod;
-pub mod place;
 #[cfg(feature = "mongodb")]
 pub mod scripted;
 pub mod signal;
 pub mod slow_fsync;
+pub mod subnet;
 pub mod tcp_proxy;
 pub mod terminal;
 pub mod wait;

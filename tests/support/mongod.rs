@@ -1,7 +1,7 @@
 //! MongoDB servers for the tests: the one in `MONGODB_URI`, or a `mongod` that is started here.
 
-use super::place::Place;
 use super::signal::signal;
+use super::subnet::Subnet;
 use super::wait::wait_until;
 use std::fs::read_to_string;
 use std::io::{BufRead, BufReader};
@@ -65,7 +65,7 @@ pub fn in_database(uri: &str, name: &str) -> String {
 }
 
 /// Replaces the host in a URI, to reach the same server through a proxy.
-pub fn by_way_of(uri: &str, address: SocketAddr) -> String {
+pub fn through_proxy(uri: &str, address: SocketAddr) -> String {
     let (scheme, rest) = uri.split_once("://").unwrap();
     let (hosts, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let person = hosts.rsplit_once('@').map_or(String::new(), |(person, _)| format!("{person}@"));
@@ -84,23 +84,23 @@ pub fn host_of(uri: &str) -> SocketAddr {
 }
 
 /// The server that the tests of this process share.
-struct Shared {
+struct SharedServer {
     uri: String,
     /// Kept until the process ends. Then the script stops the server and removes its data.
-    _kept: Option<(Place, Running)>,
+    _kept: Option<(Subnet, Running)>,
 }
 
-fn shared() -> &'static Shared {
-    static SHARED: OnceLock<Result<Shared, String>> = OnceLock::new();
+fn shared() -> &'static SharedServer {
+    static SHARED: OnceLock<Result<SharedServer, String>> = OnceLock::new();
     let shared = SHARED.get_or_init(|| {
         if let Ok(uri) = std::env::var(GIVEN) {
-            return Ok(Shared { uri, _kept: None });
+            return Ok(SharedServer { uri, _kept: None });
         }
         let home = in_memory().or_else(|_| TempDir::new()).map_err(|why| why.to_string())?.keep();
-        let place = Place::take();
-        let address = (place.host(1), PORT).into();
+        let subnet = Subnet::take();
+        let address = (subnet.host(1), PORT).into();
         let running = run(address, &home, true)?;
-        Ok(Shared { uri: uri(address), _kept: Some((place, running)) })
+        Ok(SharedServer { uri: uri(address), _kept: Some((subnet, running)) })
     });
     shared.as_ref().unwrap_or_else(|why| panic!("{why}"))
 }
@@ -113,7 +113,7 @@ fn in_memory() -> std::io::Result<TempDir> {
 /// A server for a single test, which can be stopped and started again.
 pub struct Server {
     address: SocketAddr,
-    _place: Place,
+    _subnet: Subnet,
     home: TempDir,
     running: Option<Running>,
 }
@@ -121,10 +121,10 @@ pub struct Server {
 impl Server {
     /// Starts a new server, never the one in `MONGODB_URI`.
     pub fn private() -> Self {
-        let place = Place::take();
-        let address = (place.host(1), PORT).into();
+        let subnet = Subnet::take();
+        let address = (subnet.host(1), PORT).into();
         let home = TempDir::new().unwrap();
-        let mut server = Self { address, _place: place, home, running: None };
+        let mut server = Self { address, _subnet: subnet, home, running: None };
         server.start();
         server
     }

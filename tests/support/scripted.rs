@@ -1,7 +1,7 @@
 //! A server that speaks just enough of MongoDB's wire protocol to refuse requests, for errors that
 //! a real server in a test does not produce. It has no database.
 
-use super::place::Place;
+use super::subnet::Subnet;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, Document, doc};
 use std::io::{Cursor, Read, Write};
@@ -28,7 +28,7 @@ pub(super) const WRITES: [&str; 5] =
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Script {
     /// Refuses every password, and every command without a login.
-    NobodyIsLetIn,
+    RefusesLogins,
     /// Has a version that the driver no longer supports.
     OldVersion,
     /// Says that it is the primary, but refuses writes because it is not.
@@ -42,7 +42,7 @@ pub struct ScriptedServer {
     address: SocketAddr,
     ended: Arc<AtomicBool>,
     full: Arc<AtomicBool>,
-    _place: Place,
+    _subnet: Subnet,
 }
 
 impl ScriptedServer {
@@ -62,8 +62,8 @@ impl ScriptedServer {
     }
 
     fn run(script: Script, target: Option<SocketAddr>) -> Self {
-        let place = Place::take();
-        let listener = TcpListener::bind((place.host(1), PORT)).unwrap();
+        let subnet = Subnet::take();
+        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         let (ended, full) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
@@ -82,7 +82,7 @@ impl ScriptedServer {
                 std::thread::spawn(move || while talk.converse().is_some() {});
             }
         });
-        Self { address, ended, full, _place: place }
+        Self { address, ended, full, _subnet: subnet }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -184,14 +184,14 @@ fn reply(script: Script, question: &Document) -> Document {
     let command = question.keys().next().map_or("", |name| name.as_str());
     match (script, command) {
         (_, "hello" | "isMaster" | "ismaster") => hello(script, question),
-        (_, "ping" | "endSessions" | "buildInfo") if script != Script::NobodyIsLetIn => {
+        (_, "ping" | "endSessions" | "buildInfo") if script != Script::RefusesLogins => {
             doc! { "ok": 1.0 }
         }
-        (Script::NobodyIsLetIn, "saslStart") => challenge(question),
-        (Script::NobodyIsLetIn, "saslContinue") => {
+        (Script::RefusesLogins, "saslStart") => challenge(question),
+        (Script::RefusesLogins, "saslContinue") => {
             error(18, "AuthenticationFailed", "Authentication failed.")
         }
-        (Script::NobodyIsLetIn, _) => {
+        (Script::RefusesLogins, _) => {
             error(13, "Unauthorized", &format!("command {command} requires authentication"))
         }
         (Script::NotPrimary, _) => error(10107, "NotWritablePrimary", "not primary"),

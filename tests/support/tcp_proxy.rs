@@ -1,7 +1,7 @@
 //! A proxy in front of one TCP server, for any protocol. It can cut connections, also in the middle
 //! of a message, and it can slow them down or forward nothing.
 
-use super::place::Place;
+use super::subnet::Subnet;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -55,7 +55,7 @@ struct Set {
     then: Flow,
 }
 
-struct State {
+struct ProxyState {
     forth: Flow,
     back: Flow,
     trap: Option<Set>,
@@ -63,14 +63,14 @@ struct State {
     open: usize,
 }
 
-struct Shared {
+struct ProxyShared {
     target: SocketAddr,
     ended: AtomicBool,
-    state: Mutex<State>,
+    state: Mutex<ProxyState>,
 }
 
-impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
+impl ProxyShared {
+    fn state(&self) -> MutexGuard<'_, ProxyState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -78,19 +78,23 @@ impl Shared {
 /// The proxy. When dropped, it stops listening and closes its connections.
 pub struct TcpProxy {
     address: SocketAddr,
-    shared: Arc<Shared>,
-    _place: Place,
+    shared: Arc<ProxyShared>,
+    _subnet: Subnet,
 }
 
 impl TcpProxy {
     /// Starts in front of `target`, which may start later.
     pub fn start(target: SocketAddr) -> Self {
-        let place = Place::take();
-        let listener = TcpListener::bind((place.host(1), PORT)).unwrap();
+        let subnet = Subnet::take();
+        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
         listener.set_nonblocking(true).unwrap();
-        let state = State { forth: Flow::Open, back: Flow::Open, trap: None, sprung: 0, open: 0 };
-        let shared =
-            Arc::new(Shared { target, ended: AtomicBool::new(false), state: Mutex::new(state) });
+        let state =
+            ProxyState { forth: Flow::Open, back: Flow::Open, trap: None, sprung: 0, open: 0 };
+        let shared = Arc::new(ProxyShared {
+            target,
+            ended: AtomicBool::new(false),
+            state: Mutex::new(state),
+        });
         let address = listener.local_addr().unwrap();
         let keeper = Arc::clone(&shared);
         std::thread::spawn(move || {
@@ -101,7 +105,7 @@ impl TcpProxy {
                 }
             }
         });
-        Self { address, shared, _place: place }
+        Self { address, shared, _subnet: subnet }
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -146,7 +150,7 @@ impl Drop for TcpProxy {
     }
 }
 
-fn let_in(shared: &Arc<Shared>, near: TcpStream) {
+fn let_in(shared: &Arc<ProxyShared>, near: TcpStream) {
     let Ok(far) = TcpStream::connect(shared.target) else { return };
     for stream in [&near, &far] {
         stream.set_nonblocking(false).unwrap();
@@ -163,7 +167,7 @@ fn let_in(shared: &Arc<Shared>, near: TcpStream) {
 
 /// One connection through the proxy.
 struct Link {
-    shared: Arc<Shared>,
+    shared: Arc<ProxyShared>,
     near: TcpStream,
     far: TcpStream,
     /// If set, the next answer is dropped, and both directions change to this.
@@ -273,7 +277,7 @@ impl Link {
 }
 
 /// Notes that the trap has cut a connection, of which `pass` bytes are still forwarded.
-fn spring(state: &mut State, then: Flow, pass: usize) -> usize {
+fn spring(state: &mut ProxyState, then: Flow, pass: usize) -> usize {
     (state.forth, state.back) = (then, then);
     state.sprung += 1;
     pass
@@ -284,10 +288,10 @@ fn found(seen: &mut Vec<u8>, bytes: &[u8], needle: &[u8], skip: &mut usize) -> O
     let before = seen.len();
     seen.extend_from_slice(bytes);
     let mut places = seen.windows(needle.len()).enumerate().filter(|(_, part)| *part == needle);
-    let place = places.by_ref().find(|_| {
+    let subnet = places.by_ref().find(|_| {
         let last = *skip == 0;
         *skip = skip.saturating_sub(1);
         last
     });
-    place.map(|(at, _)| at + needle.len() - before)
+    subnet.map(|(at, _)| at + needle.len() - before)
 }

@@ -25,12 +25,12 @@ pub fn screen(bytes: &[u8]) -> Result<(), String> {
     let whole = text;
     while let Some(c) = text.chars().next() {
         let rest = &text[c.len_utf8()..];
-        let place = || around(whole, whole.len() - text.len()).to_owned();
+        let subnet = || around(whole, whole.len() - text.len()).to_owned();
         text = match c {
-            '\x1b' => sequence(rest).ok_or_else(|| format!("a sequence in {:?}", place()))?,
+            '\x1b' => sequence(rest).ok_or_else(|| format!("a sequence in {:?}", subnet()))?,
             // Line ends are written when the screen closes, and after that.
             '\r' | '\n' => rest,
-            c if acts(c) => return Err(format!("{c:?} in {:?}", place())),
+            c if acts(c) => return Err(format!("{c:?} in {:?}", subnet())),
             _ => rest,
         };
     }

@@ -3,7 +3,7 @@
 
 use crate::bench::Plan;
 use crate::bench::clients::{AT_ONCE, BenchClient, account, log_in, log_in_all};
-use crate::bench::count::{Tally, receive};
+use crate::bench::count::{ReceiptCounts, receive};
 use crate::bench::measure::statuses;
 use crate::bench::participants::Participants;
 use crate::bench::progress::Progress;
@@ -93,7 +93,7 @@ async fn join(
     let from = BTreeSet::from([sender.node_id]);
     let mut sender = Sender::new(sender, vec![Target::Conversation(to)], plan.size)?;
     let (count, joined) = (u32::try_from(people.len())?, Semaphore::new(0));
-    let (tally, begin) = (Tally::new(count.into(), None, false)?, Instant::now());
+    let (tally, begin) = (ReceiptCounts::new(count.into(), None, false)?, Instant::now());
     let joining = people.into_iter().map(|person| {
         let (joined, tally) = (&joined, Arc::clone(&tally));
         async move {

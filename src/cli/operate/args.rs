@@ -134,7 +134,7 @@ pub enum MemberCommand {
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
-        /// Also if it is down and has the last copy of some history: these messages are lost
+        /// Even if it is down and has the last copy of some history: these messages are lost
         #[arg(long)]
         accept_loss: bool,
         #[command(flatten)]

@@ -159,7 +159,7 @@ fn numbers(devices: &Path) -> io::Result<Vec<u32>> {
 
 /// Waits until no other process chooses a device. If the file cannot be locked, the caller
 /// continues without: each device has a lock of its own.
-#[expect(clippy::disallowed_methods, reason = "a lock that is waited for in vain has no event")]
+#[expect(clippy::disallowed_methods, reason = "nothing signals that a lock is free")]
 fn lock_choice(path: &Path) -> Option<File> {
     let file = open_lock(path).ok()?;
     let begin = Instant::now();

@@ -64,10 +64,10 @@ impl Driver {
             Err(GuestError::Lost(why)) => self.wait(None, format!("{to}: {why}")),
             Err(GuestError::Away(via)) => self.retry_home_later(via),
             // A client that was connected before may be admitted again.
-            Err(GuestError::Hopeless(error)) if self.session.has_been_live() => {
+            Err(GuestError::Fatal(error)) if self.session.has_been_live() => {
                 self.wait(None, error.to_string());
             }
-            Err(GuestError::Hopeless(error)) => self.session.on_hopeless(error),
+            Err(GuestError::Fatal(error)) => self.session.on_hopeless(error),
         }
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 /// Delay before a retry if another cluster does not answer or the disk is full.
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Runs until the client ends.
 pub(super) async fn run(questions: QuestionSender) {
@@ -40,7 +40,7 @@ pub(super) async fn run(questions: QuestionSender) {
         if is_due {
             shared.wake.notify_one();
         }
-        let again = is_due.then(|| now + AGAIN);
+        let again = is_due.then(|| now + RETRY_DELAY);
         let next = due.values().copied().flatten().chain(again).min();
         tokio::select! {
             () = shared.ended.cancelled() => return,
@@ -51,7 +51,7 @@ pub(super) async fn run(questions: QuestionSender) {
                     Err(ClientError::Refused(refusal)) => Some(Err(refusal)),
                     Err(_) => None,
                 };
-                due.insert(name.clone(), Some(Instant::now() + AGAIN));
+                due.insert(name.clone(), Some(Instant::now() + RETRY_DELAY));
                 match result {
                     Some(Err(Refusal::Overloaded | Refusal::Protocol | Refusal::NotUpgraded)) | None => {}
                     Some(result) => {

@@ -85,7 +85,7 @@ impl ServerFinder {
     }
 
     /// Classifies a cluster by what the server at `server` reports.
-    pub(super) fn standing(
+    pub(super) fn classify(
         &self,
         cluster: ClusterId,
         name: &str,
@@ -119,9 +119,9 @@ impl ServerFinder {
         }
     }
 
-    pub(super) fn standing_of(&self, answer: &Answer) -> ClusterMatch {
+    pub(super) fn classify_answer(&self, answer: &Answer) -> ClusterMatch {
         let (cluster, name) = (answer.cluster, &answer.cluster_name);
-        self.standing(cluster, name, answer.signer, &address(&answer.leader))
+        self.classify(cluster, name, answer.signer, &address(&answer.leader))
     }
 
     /// True if the search can stop, because this cluster is the known one or was used last.
@@ -137,7 +137,7 @@ impl ServerFinder {
     /// Returns the answer of the wanted cluster.
     pub(super) fn choose<'a>(&self, answers: &'a [Answer]) -> Result<&'a Answer, FindError> {
         let mut meant: Vec<_> =
-            answers.iter().filter(|a| self.standing_of(a) == ClusterMatch::Meant).collect();
+            answers.iter().filter(|a| self.classify_answer(a) == ClusterMatch::Meant).collect();
         if meant.iter().any(|a| self.is_unambiguous(a)) {
             meant.retain(|a| self.is_unambiguous(a));
         } else if self.finding.cluster.is_some() && meant.iter().any(|a| self.is_known(a)) {

@@ -166,7 +166,7 @@ impl ServerFinder {
             let server = server.to_owned();
             return Err(FindError::Changed(ClientError::KeyChanged { server, expected, found }));
         }
-        match self.standing(found.cluster, &found.cluster_name, key, server) {
+        match self.classify(found.cluster, &found.cluster_name, key, server) {
             ClusterMatch::Other => {
                 let name = &found.cluster_name;
                 Err(FindError::NoLeader(format!("{server} belongs to the cluster {name}")))
@@ -177,7 +177,7 @@ impl ServerFinder {
             _ if found.leader.is_none() => {
                 Err(FindError::NoLeader("the servers have no leader".to_owned()))
             }
-            standing => Ok((standing, ServerAnswer { server: server.to_owned(), found, key })),
+            matched => Ok((matched, ServerAnswer { server: server.to_owned(), found, key })),
         }
     }
 

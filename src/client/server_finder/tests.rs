@@ -47,23 +47,23 @@ fn the_latest_generation_counts_whoever_answers_last() {
 #[test]
 fn no_other_cluster_replaces_the_known_one() {
     let mut finder = of_west();
-    for (other, standing) in [
+    for (other, expected) in [
         (signed(2, "west", 1), ClusterMatch::Instead),
         (signed(2, "company", 1), ClusterMatch::Instead),
         (signed(2, "east", 2), ClusterMatch::Other),
         (signed(1, "company", 1), ClusterMatch::Meant),
     ] {
-        assert_eq!(finder.standing_of(&other), standing, "{other:?}");
+        assert_eq!(finder.classify_answer(&other), expected, "{other:?}");
         let chosen = finder.choose(std::slice::from_ref(&other));
-        assert_eq!(chosen.is_ok(), standing == ClusterMatch::Meant, "{chosen:?}");
+        assert_eq!(chosen.is_ok(), expected == ClusterMatch::Meant, "{chosen:?}");
     }
     // The cluster's name means the known cluster.
     finder.finding.cluster = Some("west".into());
-    assert_eq!(finder.standing_of(&signed(2, "west", 1)), ClusterMatch::Instead);
+    assert_eq!(finder.classify_answer(&signed(2, "west", 1)), ClusterMatch::Instead);
     finder.finding.cluster = Some(ClusterId([2; 16]).to_string());
     finder.bound = None;
-    assert_eq!(finder.standing_of(&signed(2, "west", 1)), ClusterMatch::Meant);
-    assert_eq!(finder.standing_of(&signed(1, "west", 1)), ClusterMatch::Other);
+    assert_eq!(finder.classify_answer(&signed(2, "west", 1)), ClusterMatch::Meant);
+    assert_eq!(finder.classify_answer(&signed(1, "west", 1)), ClusterMatch::Other);
 }
 
 #[test]
@@ -78,19 +78,19 @@ fn a_new_device_looks_for_the_cluster_of_the_others() {
 fn a_server_that_was_named_may_be_of_another_cluster_but_not_of_a_stand_in() {
     let mut finder = of_west();
     finder.finding.servers = vec!["a:1".into()];
-    let standing = |finder: &ServerFinder, id: u8, name: &str, key: u8| {
-        finder.standing(ClusterId([id; 16]), name, Some(self::key(key)), "a:1")
+    let classify = |finder: &ServerFinder, id: u8, name: &str, key: u8| {
+        finder.classify(ClusterId([id; 16]), name, Some(self::key(key)), "a:1")
     };
-    assert_eq!(standing(&finder, 3, "east", 3), ClusterMatch::Meant);
-    assert_eq!(standing(&finder, 2, "west", 1), ClusterMatch::Instead);
+    assert_eq!(classify(&finder, 3, "east", 3), ClusterMatch::Meant);
+    assert_eq!(classify(&finder, 2, "west", 1), ClusterMatch::Instead);
     // The user has been there before.
     finder.used = vec![WEST, ClusterId([2; 16])];
-    assert_eq!(standing(&finder, 2, "west", 1), ClusterMatch::Meant);
+    assert_eq!(classify(&finder, 2, "west", 1), ClusterMatch::Meant);
     // A running client stays with its cluster.
     finder.settled = true;
-    assert_eq!(standing(&finder, 2, "west", 1), ClusterMatch::Instead);
-    assert_eq!(standing(&finder, 3, "east", 3), ClusterMatch::Other);
-    assert_eq!(standing(&finder, 1, "west", 1), ClusterMatch::Meant);
+    assert_eq!(classify(&finder, 2, "west", 1), ClusterMatch::Instead);
+    assert_eq!(classify(&finder, 3, "east", 3), ClusterMatch::Other);
+    assert_eq!(classify(&finder, 1, "west", 1), ClusterMatch::Meant);
 }
 
 #[test]

@@ -210,7 +210,7 @@ impl Layers {
 
     /// Warnings about unknown variables with our prefix. They are not errors, because container
     /// platforms set `RUSTCHAT_PORT` and similar variables for a service of this name.
-    pub(super) fn slips(&self, sources: &Sources) -> Vec<String> {
+    pub(super) fn misspelled_variables(&self, sources: &Sources) -> Vec<String> {
         let mut known: Vec<String> = KEYS.iter().map(|key| variable(key)).collect();
         known.extend(OTHER_VARIABLES.map(str::to_owned));
         known.extend(chat_settings::KEYS.map(|(key, _)| variable(key)));

@@ -271,7 +271,7 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
                 .take("log.keep", days)
                 .unwrap_or_else(|| Given::default_of(limits::LOG_FILES)),
         },
-        warnings: layers.slips(sources),
+        warnings: layers.misspelled_variables(sources),
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) enum HelloError {
     },
     #[error("the other server refuses this one: {reason}")]
     ByThem { node_id: u32, reason: HelloRefusal },
-    #[error("its address is noted: this server connects to it")]
+    #[error("its address is recorded: this server connects to it")]
     Called,
     #[error("the other server closed the connection")]
     Closed,

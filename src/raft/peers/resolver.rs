@@ -157,7 +157,7 @@ impl ResolverState {
             .map(|(host, name)| (host.clone(), name.addresses.clone()))
             .collect();
         if let Err(error) = write(file, &known) {
-            tracing::debug!(%error, file = %file.display(), "found addresses are not kept");
+            tracing::debug!(%error, file = %file.display(), "cannot save the resolved addresses");
         }
         drop(writing);
     }

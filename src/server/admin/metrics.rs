@@ -56,7 +56,7 @@ pub(crate) async fn keep() {
 /// All metrics as text; `None` if this process records none.
 pub(super) fn text(state: &AdminState) -> Option<String> {
     let handle = HANDLE.get()?;
-    if let Some(status) = state.statement(None) {
+    if let Some(status) = state.current_status(None) {
         of_statement(&status);
     }
     if let Some(ctx) = state.node() {

@@ -219,7 +219,7 @@ async fn create(ctx: &ServerContext, wanted: &CreateRequest) -> Result<String, A
     let owner = match &wanted.owner {
         Some(owner) => set_role(ctx, &name, owner, RoomRole::Owner).await?,
         None if wanted.private => "nobody can join until it has an owner".to_owned(),
-        None => "the first who joins becomes its owner".to_owned(),
+        None => "the first user to join becomes its owner".to_owned(),
     };
     Ok(format!("{name} is created; {owner}"))
 }

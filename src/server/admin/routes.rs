@@ -84,7 +84,7 @@ async fn livez(State(state): State<AdminState>) -> Response {
 
 async fn readyz(State(state): State<AdminState>, Query(wanted): Query<ProbeQuery>) -> Response {
     let mut checks = health::live(state.silence());
-    match state.statement(None) {
+    match state.current_status(None) {
         Some(status) => {
             checks.extend(health::ready(&status));
             checks.extend(wanted.copies.is_some().then(|| health::copies(&status)));
@@ -118,7 +118,7 @@ async fn status(State(state): State<AdminState>) -> Response {
     let targets = vec![state.client().to_owned()];
     let rows = ask_all(targets, limits::ADMIN_ASKS, None, state.security()).await;
     let judgement = judge::judge(&rows);
-    let from = state.statement(None).map(|status| status.seat);
+    let from = state.current_status(None).map(|status| status.seat);
     reply::document(StatusCode::OK, &document::document(&rows, &judgement, now_ms(), from))
 }
 
@@ -131,7 +131,8 @@ struct EventsQuery {
 
 /// This node's events, oldest first.
 async fn events(State(state): State<AdminState>, Query(after): Query<EventsQuery>) -> Response {
-    let events = state.statement(Some(after.after)).map(|status| status.events).unwrap_or_default();
+    let events =
+        state.current_status(Some(after.after)).map(|status| status.events).unwrap_or_default();
     let events: Vec<_> = events.iter().map(document::event).collect();
     reply::document(StatusCode::OK, &json!({ "events": events, "schema": 1 }))
 }

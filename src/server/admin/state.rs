@@ -65,7 +65,7 @@ impl AdminState {
     }
 
     /// The server's status; `None` until its store is open.
-    pub(super) fn statement(&self, events_after: Option<u64>) -> Option<Status> {
+    pub(super) fn current_status(&self, events_after: Option<u64>) -> Option<Status> {
         match &*self.phase.borrow() {
             ServerPhase::Starting => None,
             ServerPhase::Serving(ctx) => Some(status::answer(ctx, events_after)),

@@ -202,7 +202,7 @@ pub(crate) async fn find(
         LinkAnswer::Refused(refused) if refused.reason == LinkReason::NoSuchUser => {
             return Err(LookupError::Nobody);
         }
-        other => return Err(unreachable(dial::unasked(&other))),
+        other => return Err(unreachable(dial::unexpected_answer(&other))),
     };
     let (cluster, name) = (link.cluster, name.to_string());
     let meet = Command::AddRemoteUser(AddRemoteUser { cluster, user, name });

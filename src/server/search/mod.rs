@@ -147,7 +147,7 @@ impl Search {
             match self.send(found) {
                 Ok(()) => reported = Instant::now(),
                 Err(Stop::Unwanted) => return None,
-                Err(Stop::Stuck) => return refused("the results were not taken in time"),
+                Err(Stop::Stuck) => return refused("the client did not read the results in time"),
             }
         }
         if self.reader.has_skipped() {

@@ -144,7 +144,7 @@ impl SessionTask {
         carried: Option<UserId>,
     ) -> io::Result<Box<Self>> {
         let (mut reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
-        reader.hurry();
+        reader.require_minimum_rate();
         let now = Instant::now();
         let cluster = cluster_state(&ctx.status());
         let session = Session::new(ctx.current_setup(), cluster, rand::random(), now);
@@ -250,7 +250,7 @@ impl SessionTask {
         if !room {
             self.unread.get_or_insert_with(Instant::now);
         } else if let Some(since) = self.unread.take() {
-            self.reader.excuse(since.elapsed());
+            self.reader.extend_deadline(since.elapsed());
         }
     }
 

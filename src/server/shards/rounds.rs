@@ -112,7 +112,12 @@ async fn plan(ctx: &ServerContext, map: ShardMap, survey: Survey) {
     let Ok(Some(command)) = tokio::task::spawn_blocking(next).await else { return };
     if let ShardCommand::Plan { copies, servers, .. } = &command {
         let to_copy: u32 = servers.iter().map(|server| (server.wanted - server.held).len()).sum();
-        tracing::info!(event = "shards.planned", copies, to_copy, "the history is placed anew");
+        tracing::info!(
+            event = "shards.planned",
+            copies,
+            to_copy,
+            "the history has a new placement"
+        );
     }
     submit(ctx, command);
 }

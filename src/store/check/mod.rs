@@ -218,6 +218,7 @@ fn follow(
 fn noted(left: &dyn StoppedStore, head: &StoreSummary) -> Result<Option<String>, StoreError> {
     let Some(applied) = head.checkpoint.applied else { return Ok(None) };
     let same = left.hash_at(applied.index)? == Some(head.checkpoint.hash);
-    let text = || format!("the rolling hash at entry {} is not the one noted", applied.index);
+    let text =
+        || format!("the rolling hash at entry {} differs from the recorded one", applied.index);
     Ok((!same).then(text))
 }

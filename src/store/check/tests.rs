@@ -83,12 +83,12 @@ async fn a_dump_shows_everything_and_changes_nothing() {
 }
 
 /// A sequence of entries written to a store, with a decoder for them.
-struct Story {
+struct Scenario {
     sample: Sample,
     commands: Vec<(u64, Vec<Command>)>,
 }
 
-impl Story {
+impl Scenario {
     async fn told_to(store: &dyn Store) -> Self {
         let mut sample = Sample::new();
         let steps = [
@@ -134,7 +134,7 @@ impl Story {
 }
 
 async fn is_found_whole(store: impl Store, place: DataLocation) {
-    let story = Story::told_to(&store).await;
+    let story = Scenario::told_to(&store).await;
     drop(store);
     tokio::task::spawn_blocking(move || {
         let report = story.check(&place).unwrap();
@@ -168,7 +168,7 @@ async fn shows_nothing_deleted(store: impl Store, place: DataLocation) {
     let mut sample = Sample::new();
     let mut steps = sample.secrets();
     steps.extend(sample.deletions());
-    let story = Story::of(&store, sample, steps).await;
+    let story = Scenario::of(&store, sample, steps).await;
     drop(store);
     tokio::task::spawn_blocking(move || {
         let mut out = Vec::new();
@@ -231,7 +231,7 @@ async fn inconsistencies_in_a_database_are_found() {
     for (collection, filter, change, found) in edits {
         let database = Database::fresh();
         let store = database.open(1).await.unwrap();
-        let story = Story::told_to(&store).await;
+        let story = Scenario::told_to(&store).await;
         drop(store);
         database.edit(collection, filter.clone(), change.clone()).await;
         let place = DataLocation::Database(database.place(1));
@@ -281,7 +281,7 @@ async fn a_sharded_server_needs_its_own_slots_and_no_others() {
         let dir = temp.path().join("data");
         let steps = [sample.secrets(), vec![sample.shard(held)], sample.deletions()].concat();
         let steps = steps.into_iter().map(|step| step.kept(kept));
-        let story = Story::of(&embedded::open(&dir, 1, None).unwrap(), sample, steps).await;
+        let story = Scenario::of(&embedded::open(&dir, 1, None).unwrap(), sample, steps).await;
         let report = story.check(&DataLocation::Directory(dir)).unwrap();
         assert_eq!((report.broken.as_deref(), report.replay), (broken, Some(Replay::Whole)));
         assert_eq!(report.part(), Some(format!("{} of 256 slots", held.len())));

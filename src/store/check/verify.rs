@@ -158,9 +158,12 @@ pub(super) fn replay(
         digest.take(deletions.carried_out(row)?, &history.removals, history.complete)?;
     }
     let broken = if hash != head.checkpoint.hash {
-        Some(format!("the rolling hash at entry {} is not what the log makes", applied.index))
+        Some(format!(
+            "the rolling hash at entry {} differs from a replay of the log",
+            applied.index
+        ))
     } else if !state.rows().eq(small.rows()) {
-        Some(format!("the state at entry {} is not what the log makes", applied.index))
+        Some(format!("the state at entry {} differs from a replay of the log", applied.index))
     } else if digest.0.finalize() != history.digest.0.finalize() {
         Some("the messages, or the exports to other clusters, differ from the log".to_owned())
     } else {

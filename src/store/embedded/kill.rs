@@ -46,12 +46,12 @@ async fn follower_that_is_killed() {
 
 /// What the process printed before it was killed.
 #[derive(Debug, Default)]
-struct Said {
+struct Printed {
     vote: u64,
     entries: Vec<LogId>,
 }
 
-impl Said {
+impl Printed {
     fn hear(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         let word = words.next();
@@ -78,7 +78,7 @@ fn start(dir: &Path) -> Child {
 }
 
 /// Runs the process until its first output plus a random time, then kills it.
-fn kill_soon(dir: &Path, rng: &mut StdRng, said: &mut Said) {
+fn kill_soon(dir: &Path, rng: &mut StdRng, said: &mut Printed) {
     let mut child = start(dir);
     let (lines, heard) = mpsc::sync_channel(100_000);
     let output = BufReader::new(child.stdout.take().unwrap());
@@ -101,7 +101,7 @@ fn kill_soon(dir: &Path, rng: &mut StdRng, said: &mut Said) {
 }
 
 async fn one_run(dir: &Path, seed: u64) {
-    let mut said = Said::default();
+    let mut said = Printed::default();
     let mut rng = StdRng::seed_from_u64(seed);
     for _ in 0..2 {
         kill_soon(dir, &mut rng, &mut said);

@@ -17,9 +17,9 @@ use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
-/// The first pause before a retry; it doubles up to [`AGAIN_MAX`].
-const AGAIN: Duration = Duration::from_millis(50);
-const AGAIN_MAX: Duration = Duration::from_millis(500);
+/// The first pause before a retry; it doubles up to [`RETRY_DELAY_MAX`].
+const RETRY_DELAY: Duration = Duration::from_millis(50);
+const RETRY_DELAY_MAX: Duration = Duration::from_millis(500);
 /// The pause after a refused login, because some databases lock out clients that retry too often.
 const REFUSED: Duration = Duration::from_secs(1);
 /// Maximum number of documents in one command.
@@ -129,7 +129,7 @@ impl Db {
 
     /// Retries an attempt until it succeeds, for at most [`STORE_TIMEOUT`]. The attempt receives
     /// the number of failed ones before it.
-    pub(super) async fn persistently<T, F>(
+    pub(super) async fn with_retries<T, F>(
         &self,
         attempt: impl Fn(u32) -> F + Send,
     ) -> Result<T, StoreError>
@@ -137,7 +137,7 @@ impl Db {
         F: Future<Output = Result<T, DatabaseError>> + Send,
         T: Send,
     {
-        let (start, mut pause, mut failed, mut refused) = (Instant::now(), AGAIN, 0, None);
+        let (start, mut pause, mut failed, mut refused) = (Instant::now(), RETRY_DELAY, 0, None);
         loop {
             let left = STORE_TIMEOUT.saturating_sub(start.elapsed());
             let answer = timeout(left.min(STORE_ATTEMPT), attempt(failed)).await;
@@ -164,9 +164,9 @@ impl Db {
                 let place = format!("database {} at {}", self.name(), self.hosts);
                 return Err(StoreError::Unavailable(format!("{why} ({place})")));
             }
-            tracing::debug!(why, "the database is asked again");
+            tracing::debug!(why, "retrying a database request");
             sleep(wait).await;
-            pause = (pause * 2).min(AGAIN_MAX);
+            pause = (pause * 2).min(RETRY_DELAY_MAX);
             failed += 1;
         }
     }
@@ -176,7 +176,7 @@ impl Db {
         let raw = RawDocumentBuf::try_from(command).map_err(unencodable)?;
         #[cfg(test)]
         self.tap.awake(command).await;
-        self.persistently(|_| async {
+        self.with_retries(|_| async {
             #[cfg(test)]
             self.tap.pass(command).map_err(DatabaseError::Final)?;
             checked(self.database.run_raw_command(raw.clone()).await.map_err(trouble)?)
@@ -189,7 +189,7 @@ impl Db {
         let hello =
             |_| async { self.database.run_command(doc! { "isMaster": 1 }).await.map_err(trouble) };
         // Boxed, because it runs once and would enlarge the future of every write.
-        let ask = || Box::pin(async { Ok(fields::durable(&self.persistently(hello).await?)) });
+        let ask = || Box::pin(async { Ok(fields::durable(&self.with_retries(hello).await?)) });
         self.write_concern.get_or_try_init(ask).await.cloned()
     }
 
@@ -203,7 +203,7 @@ impl Db {
 
     pub(super) async fn collections(&self) -> Result<Vec<String>, StoreError> {
         let list = |_| async { self.database.list_collection_names().await.map_err(trouble) };
-        self.persistently(list).await
+        self.with_retries(list).await
     }
 
     /// Called before reads. After a change of primary, waits until the new one has all acknowledged
@@ -235,12 +235,12 @@ impl Db {
                 Err(error) => Err(trouble(error)),
             }
         };
-        self.persistently(rename).await
+        self.with_retries(rename).await
     }
 
     /// Deletes the whole database.
     pub(super) async fn remove(&self) -> Result<(), StoreError> {
-        self.persistently(|_| async { self.database.drop().await.map_err(trouble) }).await
+        self.with_retries(|_| async { self.database.drop().await.map_err(trouble) }).await
     }
 
     /// Inserts documents; returns those whose `_id` or other unique key already exists.

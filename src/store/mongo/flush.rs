@@ -83,7 +83,7 @@ impl Flush {
             // is waiting.
             tokio::select! {
                 () = tokio::time::sleep(STORE_FLUSH_PAUSE) => {}
-                () = self.state.hurry.notified() => {}
+                () = self.state.flush_now.notified() => {}
             }
         }
     }

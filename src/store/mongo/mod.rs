@@ -594,7 +594,7 @@ impl Store for Mongo {
         // The lock is held until the documents of the last flush are written.
         let writing = self.flush.names.lock();
         if tokio::time::timeout(crate::limits::STORE_ATTEMPT, writing).await.is_err() {
-            tracing::debug!("closed while the database still takes documents");
+            tracing::debug!("closed with database writes still pending");
         }
         released
     }

@@ -162,7 +162,7 @@ impl Db {
                 Ok(portion)
             }
         };
-        self.persistently(read).await
+        self.with_retries(read).await
     }
 
     /// All documents that `filter` matches, ordered by `_id`.
@@ -210,7 +210,7 @@ impl Db {
             };
             cursor.map_err(trouble)?.try_collect().await.map_err(trouble)
         };
-        self.persistently(read).await
+        self.with_retries(read).await
     }
 
     /// The first document that `filter` matches in the order of `sort`.
@@ -226,7 +226,7 @@ impl Db {
             let find = collection.find_one(filter.clone()).sort(sort.clone());
             find.max_time(STORE_ATTEMPT).await.map_err(trouble)
         };
-        self.persistently(find).await
+        self.with_retries(find).await
     }
 }
 

@@ -48,7 +48,7 @@ pub(super) struct StateWriter {
     /// Wakes the flush.
     pub(super) more: Notify,
     /// Signals that a caller waits for the flush.
-    pub(super) hurry: Notify,
+    pub(super) flush_now: Notify,
     /// Log index of the last flushed entry. Watchers are notified of every flush.
     done: watch::Sender<Option<u64>>,
 }
@@ -63,7 +63,7 @@ impl StateWriter {
             backlog: VecDeque::new(),
             bytes: 0,
         };
-        Self { inner: Mutex::new(inner), end, more: Notify::new(), hurry: Notify::new(), done }
+        Self { inner: Mutex::new(inner), end, more: Notify::new(), flush_now: Notify::new(), done }
     }
 
     fn lock(&self) -> MutexGuard<'_, StateInner> {
@@ -114,7 +114,7 @@ impl StateWriter {
             if enough(&self.lock()) {
                 return self.end.check();
             }
-            self.hurry.notify_one();
+            self.flush_now.notify_one();
             tokio::select! {
                 _ = done.changed() => {}
                 error = self.end.wait() => return Err(error),

@@ -24,7 +24,7 @@ impl Database {
     pub(in crate::store) fn behind_a_line() -> (Self, LateProxy) {
         let url = mongod::fresh_database("late");
         let line = LateProxy::start(mongod::host_of(&url));
-        (Self { url: mongod::by_way_of(&url, line.address()) }, line)
+        (Self { url: mongod::through_proxy(&url, line.address()) }, line)
     }
 
     /// The location of a node's data.

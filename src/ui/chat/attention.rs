@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// How long `/mute` lasts if no time is given, in milliseconds.
 const MUTED_MS: u64 = 3_600_000;
 /// The expiry time of a permanent mute.
-const FOR_GOOD: u64 = u64::MAX;
+const NEVER_EXPIRES: u64 = u64::MAX;
 
 /// Messages that count as unread again. The servers' markers only rise, so only this machine knows
 /// them.
@@ -39,7 +39,7 @@ pub(super) fn mute(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result
 pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String> {
     match rest {
         "all" => set_muted(model, 0, ""),
-        "none" => set_muted(model, FOR_GOOD, "tells you nothing from now on"),
+        "none" => set_muted(model, NEVER_EXPIRES, "tells you nothing from now on"),
         _ => Err("Here, /notify all or none: every message is meant for you".to_owned()),
     }
 }

@@ -95,7 +95,10 @@ pub(super) fn text(chat: &Chat, at: At) -> Option<String> {
 /// Whether the user was asked how to send this text, which is too long for one message.
 #[must_use]
 pub(super) fn is_offered(model: &Model, text: &str) -> bool {
-    model.doubt.as_ref().is_some_and(|(why, asked)| *why == Confirmation::Long && asked == text)
+    model
+        .confirmation
+        .as_ref()
+        .is_some_and(|(why, asked)| *why == Confirmation::Long && asked == text)
 }
 
 /// Says that the text is too long, and how it can be sent.

@@ -69,7 +69,7 @@ pub(super) const COMMANDS: &[Command] = &[
         "what this conversation counts as unread for you",
         rooms::notify,
     ),
-    command("mute", "[TIME|off]", &[], "be told nothing for 1h, or 30m, 2d …", attention::mute),
+    command("mute", "[TIME|off]", &[], "no notifications for 1h, or 30m, 2d …", attention::mute),
     command("topic", "[TEXT]", &[], "edit the topic of this room; -: none", rooms::topic),
     command("invite", "NAME", &[Arg::Name], "invite somebody, or all: *@CLUSTER", rooms::invite),
     command("kick", "NAME", &[Arg::Member], "remove somebody from this room", rooms::kick),
@@ -113,8 +113,8 @@ pub(super) const COMMANDS: &[Command] = &[
     command("bare", "", &[], "messages alone, to select with the mouse; again: all", text::bare),
     command("raw", "", &[], "messages as written, in full; again: Markdown", text::raw),
     command("emoji", "", &[], "emoji by their names; again: as pictures", text::emoji),
-    command("status", "", &[], "connection status", statement),
-    command("nodes", "", &[], "same as /status", statement),
+    command("status", "", &[], "connection status", show_status),
+    command("nodes", "", &[], "same as /status", show_status),
     command("reconnect", "", &[], "look for another server", reconnect),
     command(
         "theme",
@@ -187,7 +187,7 @@ fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), S
     if is_room {
         join(model, &name, effects);
     }
-    model.doubt = None;
+    model.confirmation = None;
     write(model, key, texts.into_iter().map(Body::text).collect(), effects);
     Ok(())
 }
@@ -271,7 +271,7 @@ fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
     wanted.map(|(id, _)| *id).collect()
 }
 
-fn statement(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+fn show_status(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
     let text = sentence(model);
     let now_ms = model.now_ms;
     match model.current_mut() {

@@ -102,7 +102,7 @@ pub(crate) struct Pending {
 
 /// A user or room known only by name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct HistoryRequest {
+pub(crate) struct UnresolvedName {
     /// In lower case; a room's begins with `#`.
     pub name: String,
     /// A lookup of the name is in progress.
@@ -188,7 +188,7 @@ pub(crate) struct Chat {
     /// `None` for a direct conversation.
     pub room: Option<Room>,
     /// The name of the other member or the room, while nothing else is known.
-    pub wanted: Option<HistoryRequest>,
+    pub wanted: Option<UnresolvedName>,
     /// Number in the list, for Alt+1 to Alt+9 and `/switch`; 0 while it has none.
     pub number: u32,
     /// When the newest message arrived or was written. Unix time in milliseconds.

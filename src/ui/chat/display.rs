@@ -3,7 +3,7 @@
 
 use super::effect_runner::EffectRunner;
 use super::model::Model;
-use super::notify::{News, Outlets};
+use super::notify::{News, NotifyMethods};
 use super::settings::Reload;
 use super::update::Msg;
 use super::{message, programs, view};
@@ -56,7 +56,7 @@ pub(super) struct Display {
     wanted: Option<String>,
     background: Option<Background>,
     answers: AnswerFilter,
-    outlets: Outlets,
+    outlets: NotifyMethods,
     reload: Option<Reload>,
 }
 
@@ -168,16 +168,16 @@ impl Surface for Display {
 }
 
 /// The ways to notify the user on this machine.
-pub(super) fn outlets() -> Outlets {
+pub(super) fn outlets() -> NotifyMethods {
     let path = variable("PATH").unwrap_or_default();
     let has_notifier = path.split(':').any(|dir| Path::new(dir).join(NOTIFIER).is_file());
-    Outlets::of(variable, has_notifier)
+    NotifyMethods::of(variable, has_notifier)
 }
 
 /// Copies a text by the terminal, to which `write` writes, and by the desktop.
 pub(super) fn copy(
     text: String,
-    outlets: Outlets,
+    outlets: NotifyMethods,
     runner: &EffectRunner,
     write: impl FnOnce(&str),
 ) -> Option<Msg> {

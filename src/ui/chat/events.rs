@@ -11,9 +11,9 @@ use crate::client::{ClientEvent, Connection};
 use crate::wire::message::{ClusterState, ConversationInfo, MarkEntry, Member};
 
 /// Events this close together share one notice, in milliseconds.
-const STORY_MS: u64 = 60_000;
+const MERGE_WINDOW_MS: u64 = 60_000;
 /// Parts shown of such a notice. Longer ones keep the first part and the newest ones.
-const STORY_PARTS: usize = 6;
+const MERGED_PARTS: usize = 6;
 /// Notices kept per conversation.
 const NOTICES: usize = 50;
 
@@ -157,13 +157,13 @@ pub(super) fn notice(chat: &mut Chat, now_ms: u64, part: &str, folds: bool) {
         && last.folds
         && folds
         && (last.after, last.below) == (after, below)
-        && now_ms.saturating_sub(last.at_ms) < STORY_MS
+        && now_ms.saturating_sub(last.at_ms) < MERGE_WINDOW_MS
     {
         if last.parts.last().is_some_and(|said| said == part) {
             return;
         }
         last.parts.push(part.to_owned());
-        if last.parts.len() > STORY_PARTS {
+        if last.parts.len() > MERGED_PARTS {
             last.parts.remove(1);
             if let Some(second) = last.parts.get_mut(1) {
                 "…".clone_into(second);

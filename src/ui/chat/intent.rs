@@ -178,13 +178,13 @@ pub(super) fn delete(
         return Err(format!("Only its author{moderators} can delete it"));
     }
     let (key, id) = (chat.key, message.id);
-    let doubt = Some((Confirmation::Delete, id.to_string()));
-    if model.doubt != doubt {
+    let confirmation = Some((Confirmation::Delete, id.to_string()));
+    if model.confirmation != confirmation {
         let text = cells::clip(&chat.quoted((model.me, &model.name), id), QUOTE);
-        model.doubt = doubt;
+        model.confirmation = confirmation;
         return Err(format!("Deletes \"{text}\" for everybody: {again}"));
     }
-    model.doubt = None;
+    model.confirmation = None;
     write(model, key, vec![Body::deletion(id)], effects);
     Ok(())
 }

@@ -42,7 +42,7 @@ pub(super) fn reply(
     let (chat, message) = intent::here(model, at)?;
     let (key, id) = (chat.key, message.id);
     let bodies = intent::answers(keys::parts(model, text)?, Some(id));
-    model.doubt = None;
+    model.confirmation = None;
     write(model, key, bodies, effects);
     Ok(())
 }

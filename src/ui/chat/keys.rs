@@ -120,7 +120,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Interrupt if model.editor().is_empty() => ask_quit(model, effects),
         Action::Interrupt => {
             model.editor_mut().0.clear();
-            (model.doubt, model.quit_until_ms) = (None, 0);
+            (model.confirmation, model.quit_until_ms) = (None, 0);
         }
         Action::Escape if model.flash.take().is_some() => {}
         Action::Escape if forget_intent(model) => {}
@@ -238,10 +238,10 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     }
     if text.trim_start().starts_with('/')
         && !text.starts_with('/')
-        && model.doubt.as_ref().is_none_or(|(_, doubted)| *doubted != text)
+        && model.confirmation.as_ref().is_none_or(|(_, confirmed)| *confirmed != text)
     {
         model.show_error("Space before the slash: Enter again sends it as text");
-        model.doubt = Some((Confirmation::Command, text));
+        model.confirmation = Some((Confirmation::Command, text));
         return;
     }
     let Some(key) = model.open else {
@@ -273,7 +273,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
             return;
         }
     };
-    model.doubt = None;
+    model.confirmation = None;
     model.flash = None;
     drop(model.editor_mut().0.take());
     let bodies = intent::messages(model, key, texts);
@@ -291,7 +291,7 @@ fn body(text: &str) -> &str {
 fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
     let Some(key) = model.open else { return };
     let texts = bundle::split(body(model.editor().text()));
-    (model.doubt, model.flash) = (None, None);
+    (model.confirmation, model.flash) = (None, None);
     drop(model.editor_mut().0.take());
     let bodies = intent::messages(model, key, texts);
     write(model, key, bodies, effects);
@@ -318,10 +318,10 @@ pub(super) fn parts(model: &mut Model, text: &str) -> Result<Vec<String>, String
         return Ok(Some(text.to_owned()).filter(|text| !text.is_empty()).into_iter().collect());
     }
     let long = Some((Confirmation::Long, text.to_owned()));
-    if model.doubt == long {
+    if model.confirmation == long {
         return Ok(long::split(text));
     }
-    model.doubt = long;
+    model.confirmation = long;
     Err(long::too_long(text))
 }
 
@@ -344,7 +344,7 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
     if let Some(left) = left {
         forget_blank(model, left);
     }
-    model.doubt = None;
+    model.confirmation = None;
     if let Some(chat) = model.chat_mut(key) {
         if chat.unread() == 0 {
             chat.marker = None;
@@ -360,7 +360,7 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
 pub(super) fn close(model: &mut Model) {
     selection::end(model);
     model.last = model.open.take();
-    model.standing = None;
+    model.viewing = None;
 }
 
 /// Removes an empty conversation that was started with an unknown name, or a room that the user has

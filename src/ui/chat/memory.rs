@@ -2,7 +2,7 @@
 //! user's state directory that all windows share.
 
 use super::attention::UnreadAgain;
-use super::model::{Chat, ChatKey, HistoryRequest, Model};
+use super::model::{Chat, ChatKey, Model, UnresolvedName};
 use crate::chat::command::Target;
 use crate::chat::ids::{ClusterId, ConversationId, MessageId, UserId};
 use crate::client::Recipient;
@@ -206,7 +206,7 @@ impl Model {
             ("user", user) => peer = Some(parse_user(user)?),
             ("name", name) => {
                 wanted =
-                    Some(HistoryRequest { name: name.to_owned(), asked: false, missing: false });
+                    Some(UnresolvedName { name: name.to_owned(), asked: false, missing: false });
             }
             _ if id.is_some() => {}
             _ => return None,
@@ -260,18 +260,18 @@ impl Model {
 
     /// Notes that something to be saved has changed.
     pub(super) fn change(&mut self) {
-        let first = self.unkept.map_or(self.now_ms, |(first, _)| first);
-        self.unkept = Some((first, self.now_ms));
+        let first = self.unsaved.map_or(self.now_ms, |(first, _)| first);
+        self.unsaved = Some((first, self.now_ms));
     }
 
     /// Returns the state to save once typing has paused, and regularly while it goes on.
     pub(super) fn due(&mut self) -> Option<Memory> {
-        let (first, last) = self.unkept?;
+        let (first, last) = self.unsaved?;
         let now = self.now_ms;
         if now.saturating_sub(last) < PAUSE_MS && now.saturating_sub(first) < TYPING_MS {
             return None;
         }
-        self.unkept = None;
+        self.unsaved = None;
         Some(self.memory())
     }
 }

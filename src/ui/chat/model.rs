@@ -1,7 +1,7 @@
 //! The state of the chat screen: conversations, input and connection.
 
 pub(crate) use super::conversation::{
-    Chat, ChatKey, Content, HistoryRequest, Message, MessageState, Notice, Pending, Reach, Scroll,
+    Chat, ChatKey, Content, Message, MessageState, Notice, Pending, Reach, Scroll, UnresolvedName,
 };
 
 use super::choice::Choice;
@@ -74,7 +74,7 @@ pub(crate) struct Model {
     pub outage: Option<Outage>,
     /// The next value of `outage`, and since when it applies. It is shown once it has lasted long
     /// enough.
-    pub turning: Option<(Option<Outage>, u64)>,
+    pub pending_outage: Option<(Option<Outage>, u64)>,
     /// When the connection was last up. Unix time in milliseconds.
     pub offline_ms: u64,
     /// When a server last reported the state of the cluster.
@@ -124,15 +124,15 @@ pub(crate) struct Model {
     /// Until when a second Ctrl+C quits.
     pub quit_until_ms: u64,
     /// A text that is sent only after a second Enter, and why.
-    pub doubt: Option<(Confirmation, String)>,
+    pub confirmation: Option<(Confirmation, String)>,
     /// The conversation whose end is in view, and since when.
-    pub standing: Option<(ChatKey, u64)>,
+    pub viewing: Option<(ChatKey, u64)>,
     /// A key was pressed in the open conversation since the last [`super::update::settle`].
     pub touched: bool,
     /// State saved by earlier processes that no conversation has taken over yet.
     pub memory: Memory,
     /// When something to be saved first and last changed since it was saved.
-    pub unkept: Option<(u64, u64)>,
+    pub unsaved: Option<(u64, u64)>,
     /// Keys and commands change these until the program ends.
     pub settings: Settings,
     /// Only lines are written, one for each event, instead of a screen.
@@ -160,7 +160,7 @@ impl Model {
             lines: LineCache::default(),
             connection: Connection::Discovering,
             outage: Some(Outage::Looking),
-            turning: None,
+            pending_outage: None,
             offline_ms: now_ms,
             heard_ms: 0,
             why: String::new(),
@@ -188,11 +188,11 @@ impl Model {
             // Starting the program counts as a key press.
             key_at_ms: now_ms,
             quit_until_ms: 0,
-            doubt: None,
-            standing: None,
+            confirmation: None,
+            viewing: None,
             touched: false,
             memory: Memory::default(),
-            unkept: None,
+            unsaved: None,
             settings: Settings::default(),
             is_plain: false,
             title: String::new(),
@@ -258,7 +258,7 @@ impl Model {
                 let key = self.add(name.clone());
                 if let Some(chat) = self.chat_mut(key) {
                     let name = name.clone();
-                    chat.wanted = Some(HistoryRequest { name, asked: false, missing: false });
+                    chat.wanted = Some(UnresolvedName { name, asked: false, missing: false });
                 }
                 key
             }
@@ -379,7 +379,7 @@ impl Model {
     #[must_use]
     pub(crate) fn has_seen(&self, key: ChatKey) -> bool {
         let long = |since: u64| self.now_ms.saturating_sub(since) >= SEEN_MS;
-        self.standing.is_some_and(|(at, since)| at == key && long(since))
+        self.viewing.is_some_and(|(at, since)| at == key && long(since))
     }
 
     /// Whether the client is logged in.

@@ -21,7 +21,7 @@ const TITLE: &str = "rustchat";
 
 /// A notification method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum NotifyMethod {
     Bell,
     /// Counts in the terminal's title.
     Title,
@@ -45,7 +45,7 @@ pub(crate) enum When {
 /// The notification settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notifications {
-    pub via: Vec<Way>,
+    pub via: Vec<NotifyMethod>,
     pub when: When,
     /// Notifications contain the text of a message.
     pub preview: bool,
@@ -53,12 +53,13 @@ pub(crate) struct Notifications {
 
 impl Default for Notifications {
     fn default() -> Self {
-        let via = vec![Way::Bell, Way::Title, Way::Osc, Way::Desktop];
+        let via =
+            vec![NotifyMethod::Bell, NotifyMethod::Title, NotifyMethod::Osc, NotifyMethod::Desktop];
         Self { via, when: When::default(), preview: true }
     }
 }
 
-impl Way {
+impl NotifyMethod {
     /// Reads a list such as `bell,osc`.
     ///
     /// # Errors
@@ -70,7 +71,7 @@ impl Way {
             "title" => Ok(Self::Title),
             "osc" => Ok(Self::Osc),
             "desktop" => Ok(Self::Desktop),
-            _ => Err(format!("no way {word:?}; there are bell, title, osc and desktop")),
+            _ => Err(format!("unknown method {word:?}; choose from bell, title, osc and desktop")),
         };
         words.map(way).collect()
     }
@@ -119,7 +120,7 @@ pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
 
 /// The counts and the program's name; empty if the user does not want them.
 fn terminal_title(model: &Model) -> String {
-    if !model.settings.notifications.via.contains(&Way::Title) {
+    if !model.settings.notifications.via.contains(&NotifyMethod::Title) {
         return String::new();
     }
     let told = model.chats.iter().filter(|chat| chat.alerts() > 0);
@@ -218,7 +219,7 @@ fn summary(model: &Model) -> News {
 
 /// The available notification methods, detected from the environment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Outlets {
+pub(crate) struct NotifyMethods {
     /// The terminal understands titles and notifications, or at least ignores them.
     is_modern: bool,
     /// tmux passes on only what is wrapped for it.
@@ -231,7 +232,7 @@ pub(crate) struct Outlets {
     has_desktop: bool,
 }
 
-impl Outlets {
+impl NotifyMethods {
     /// `has_program` is whether `notify-send` is installed.
     pub(crate) fn of(env: impl Fn(&str) -> Option<String>, has_program: bool) -> Self {
         let is_set = |key| env(key).is_some_and(|value| !value.is_empty());
@@ -265,19 +266,19 @@ impl Outlets {
 
     /// Whether `notify-send` shows the notification.
     #[must_use]
-    pub(crate) fn uses_desktop(self, via: &[Way]) -> bool {
-        let by_terminal = via.contains(&Way::Osc) && self.shows;
-        via.contains(&Way::Desktop) && self.has_desktop && !by_terminal
+    pub(crate) fn uses_desktop(self, via: &[NotifyMethod]) -> bool {
+        let by_terminal = via.contains(&NotifyMethod::Osc) && self.shows;
+        via.contains(&NotifyMethod::Desktop) && self.has_desktop && !by_terminal
     }
 
     /// The terminal output for a notification.
     #[must_use]
-    pub(crate) fn text(self, via: &[Way], news: &News) -> String {
+    pub(crate) fn text(self, via: &[NotifyMethod], news: &News) -> String {
         let mut out = String::new();
-        if via.contains(&Way::Bell) {
+        if via.contains(&NotifyMethod::Bell) {
             out.push('\x07');
         }
-        if !via.contains(&Way::Osc) || !self.is_modern || self.uses_desktop(via) {
+        if !via.contains(&NotifyMethod::Osc) || !self.is_modern || self.uses_desktop(via) {
             return out;
         }
         let News { title, text, .. } = news;
@@ -298,9 +299,9 @@ impl Outlets {
 mod tests {
     use super::*;
 
-    fn outlets(pairs: &[(&str, &str)]) -> Outlets {
+    fn outlets(pairs: &[(&str, &str)]) -> NotifyMethods {
         let env = |key: &str| pairs.iter().find(|(k, _)| *k == key).map(|(_, v)| (*v).to_owned());
-        Outlets::of(env, true)
+        NotifyMethods::of(env, true)
     }
 
     #[test]
@@ -333,16 +334,19 @@ mod tests {
             );
         }
         let desktop = outlets(&[("TERM", "xterm-kitty"), ("DISPLAY", ":0")]);
-        assert!(desktop.uses_desktop(&[Way::Desktop]), "by choice");
-        assert_eq!(desktop.text(&[Way::Desktop], &news), "");
-        assert_eq!(outlets(&[("TERM", "foot")]).text(&[Way::Osc], &news), seven[1..]);
+        assert!(desktop.uses_desktop(&[NotifyMethod::Desktop]), "by choice");
+        assert_eq!(desktop.text(&[NotifyMethod::Desktop], &news), "");
+        assert_eq!(outlets(&[("TERM", "foot")]).text(&[NotifyMethod::Osc], &news), seven[1..]);
     }
 
     #[test]
     fn words_of_the_settings_are_read() {
-        assert_eq!(Way::list("bell, osc").unwrap(), [Way::Bell, Way::Osc]);
-        assert!(Way::list("").unwrap().is_empty());
-        assert!(Way::list("bel").unwrap_err().contains("there are bell, title"));
+        assert_eq!(
+            NotifyMethod::list("bell, osc").unwrap(),
+            [NotifyMethod::Bell, NotifyMethod::Osc]
+        );
+        assert!(NotifyMethod::list("").unwrap().is_empty());
+        assert!(NotifyMethod::list("bel").unwrap_err().contains("there are bell, title"));
         assert_eq!(When::parse("unfocused").unwrap(), When::Unfocused);
         assert!(When::parse("always").is_err());
     }

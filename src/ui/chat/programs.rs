@@ -123,7 +123,7 @@ async fn edit_by(wanted: &str, text: &str) -> Result<String, String> {
             // The editor was killed, not aborted by the user, so keep the saved text.
             None => {
                 let place = path.display();
-                return Err(format!("{program} was ended. What it has saved is in {place}"));
+                return Err(format!("{program} was killed. The saved text is in {place}"));
             }
         },
         Err(why) => {

@@ -28,14 +28,14 @@ pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 
 pub(super) fn leave(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Done {
     let (room, info, name) = here(model)?;
-    let doubt = Some((Confirmation::Leave, name.clone()));
-    if info.private && info.role.is_present() && model.doubt != doubt {
-        model.doubt = doubt;
+    let confirmation = Some((Confirmation::Leave, name.clone()));
+    if info.private && info.role.is_present() && model.confirmation != confirmation {
+        model.confirmation = confirmation;
         return Err(format!(
             "{name} is private: only an invitation brings you back. Enter again leaves"
         ));
     }
-    model.doubt = None;
+    model.confirmation = None;
     let action = RoomAction::SetRole { user: UserId::default(), role: RoomRole::None };
     order(model, effects, room, "/leave", RoomOrder::own(action))
 }

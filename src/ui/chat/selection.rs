@@ -199,9 +199,9 @@ pub(super) fn press(
         select(model, at);
         return true;
     }
-    let deletes = matches!(model.doubt, Some((Confirmation::Delete, _)));
+    let deletes = matches!(model.confirmation, Some((Confirmation::Delete, _)));
     if deletes && typed != Some('d') {
-        model.doubt = None;
+        model.confirmation = None;
     }
     match (action, typed) {
         (Some(Action::Up | Action::LineUp), _) | (None | Some(Action::Select), Some('k')) => {

@@ -43,11 +43,11 @@ pub(super) fn watch(model: &mut Model) {
     }
     let seen = outage(model);
     if seen == model.outage {
-        model.turning = None;
+        model.pending_outage = None;
         return;
     }
-    let since = match model.turning {
-        Some((turning, since)) if turning == seen => since,
+    let since = match model.pending_outage {
+        Some((pending_outage, since)) if pending_outage == seen => since,
         _ => now,
     };
     let time_limit = match (model.outage, seen) {
@@ -57,9 +57,9 @@ pub(super) fn watch(model: &mut Model) {
         (Some(_), Some(_)) => STEADY_MS,
     };
     if now.saturating_sub(since) >= time_limit {
-        (model.outage, model.turning) = (seen, None);
+        (model.outage, model.pending_outage) = (seen, None);
     } else {
-        model.turning = Some((seen, since));
+        model.pending_outage = Some((seen, since));
     }
 }
 

@@ -136,7 +136,7 @@ pub(crate) struct Frame<'a> {
 }
 
 /// A message to be laid out.
-struct Said<'a> {
+struct MessageView<'a> {
     at: At,
     /// The message that it answers.
     about: Option<MessageId>,
@@ -228,7 +228,7 @@ impl<'a> Frame<'a> {
                 let text = chat.text_of(message).unwrap_or_default();
                 let trail = self.trail(chat, seq, message);
                 let about = message.about.filter(|_| !chat.is_deleted(message));
-                self.push_text(chat, &mut rows, head, &Said { at, about, text, trail });
+                self.push_text(chat, &mut rows, head, &MessageView { at, about, text, trail });
                 rows.extend(self.details(chat, at));
             }
         }
@@ -383,7 +383,12 @@ impl<'a> Frame<'a> {
             let at = At::Unsent(*id);
             // A change needs no quote, because its text describes it.
             let about = pending.about.filter(|_| !pending.is_change);
-            self.push_text(chat, &mut rows, head, &Said { at, about, text: &pending.text, trail });
+            self.push_text(
+                chat,
+                &mut rows,
+                head,
+                &MessageView { at, about, text: &pending.text, trail },
+            );
             rows.extend(self.details(chat, at));
             let here = chat.notices.iter().filter(|n| stands_below(chat, n) == Some(*id));
             rows.extend(here.flat_map(|n| self.notice(&n.parts.join(" · "))));
@@ -391,8 +396,8 @@ impl<'a> Frame<'a> {
         Block { lead, rows }
     }
 
-    fn push_text(&self, chat: &Chat, rows: &mut Vec<Row>, head: Head, said: &Said<'_>) {
-        let Said { at, about, text, trail } = said;
+    fn push_text(&self, chat: &Chat, rows: &mut Vec<Row>, head: Head, said: &MessageView<'_>) {
+        let MessageView { at, about, text, trail } = said;
         let room = self.width.saturating_sub(self.indent(chat)).max(1);
         let selected = chat.selected().is_some_and(|selection| selection.at == *at);
         let mention = head.mention;

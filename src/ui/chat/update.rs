@@ -346,7 +346,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(model.due().map(Effect::Remember));
     let touched = std::mem::take(&mut model.touched);
     let Some(layout) = Layout::of(model) else {
-        model.standing = None;
+        model.viewing = None;
         return effects;
     };
     let is_covered =
@@ -361,10 +361,10 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     let gap = if asks { frame.gap(chat) } else { None };
     // Passing through a conversation does not count as reading it: the user must stay, or press a
     // key.
-    model.standing = match model.standing.filter(|(at, _)| *at == key) {
+    model.viewing = match model.viewing.filter(|(at, _)| *at == key) {
         _ if !(watched && bottom) => None,
         _ if touched => Some((key, 0)),
-        standing => standing.or(Some((key, now_ms))),
+        viewing => viewing.or(Some((key, now_ms))),
     };
     let seen = model.has_seen(key);
     let Some(chat) = model.current_mut() else { return effects };

@@ -12,7 +12,7 @@ use crate::client::{ClientError, FoundUser, LocalId, WaitingMessage, WaitingStat
 use std::collections::BTreeSet;
 
 /// The event with a message's outcome arrives within this time after the message left the outbox.
-const TOLD_MS: u64 = 2_000;
+const OUTCOME_DELAY_MS: u64 = 2_000;
 
 /// Applies the client's list of unsent messages.
 pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
@@ -72,7 +72,7 @@ pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
 pub(super) fn expire(model: &mut Model) {
     let now_ms = model.now_ms;
     let waits = |pending: &Pending| {
-        pending.gone_ms.is_none_or(|since| now_ms.saturating_sub(since) < TOLD_MS)
+        pending.gone_ms.is_none_or(|since| now_ms.saturating_sub(since) < OUTCOME_DELAY_MS)
     };
     for chat in &mut model.chats {
         if !chat.pending.values().all(waits) {

@@ -61,7 +61,7 @@ impl Column {
 const NODE: usize = 6;
 const ROLE: usize = 13;
 /// Cells for the reasons in a wide table.
-const WHY_WIDE: usize = 40;
+const REASONS_WIDTH: usize = 40;
 
 const COLUMNS: [Column; 16] = [
     column("TERM", 5, 1, |n| Some(n.status.term.to_string())),
@@ -147,7 +147,8 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let marked = choice.marked(state).filter(|_| places.len() > 1);
     for (place, cells) in places.iter().zip(&shown) {
         let used: usize = columns.iter().map(|(_, width)| width).sum();
-        let room = if choice.wide { WHY_WIDE } else { width.saturating_sub(NODE + ROLE + used) };
+        let room =
+            if choice.wide { REASONS_WIDTH } else { width.saturating_sub(NODE + ROLE + used) };
         lines.push(line(state, *place, cells, &columns, room, marked == Some(*place)));
     }
     if choice.wide {

@@ -178,7 +178,7 @@ const ANSWER_BOUNDS: &[weigh::Bound] = &[
     (&[2, 4, 20, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
     (&[2, 4, 20, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
     (&[2, 4, 20, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
-    (&[15, 1], limits::STATED, "number of clusters"),
+    (&[15, 1], limits::STATUS_ITEMS, "number of clusters"),
     (&[15, 2], limits::LINK_PRESENCE, "number of writers"),
 ];
 

@@ -1,7 +1,7 @@
 //! The connection below a hand-written client: TLS that accepts any certificate, or a plain socket
 //! if the cluster has no TLS.
 
-use crate::support::place::Place;
+use crate::support::subnet::Subnet;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -15,10 +15,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 static PLAIN: Mutex<BTreeSet<IpAddr>> = Mutex::new(BTreeSet::new());
 
 /// Notes that the servers at this place have no TLS.
-pub fn without_tls(place: &Place) {
+pub fn without_tls(subnet: &Subnet) {
     let mut plain = PLAIN.lock().unwrap_or_else(PoisonError::into_inner);
     plain.extend(
-        (1..=9).flat_map(|node_id| [place.host(node_id), place.front(node_id)]).map(IpAddr::from),
+        (1..=9).flat_map(|node_id| [subnet.host(node_id), subnet.front(node_id)]).map(IpAddr::from),
     );
 }
 
@@ -39,7 +39,7 @@ impl Channel {
             .with_protocol_versions(&[&rustls::version::TLS13])
             .map_err(io::Error::other)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Anybody))
+            .with_custom_certificate_verifier(Arc::new(AnyCertificate))
             .with_no_client_auth();
         let name = ServerName::try_from("server.rustchat").map_err(io::Error::other)?;
         let connection = ClientConnection::new(Arc::new(config), name).map_err(io::Error::other)?;
@@ -88,9 +88,9 @@ impl Write for Channel {
 
 /// Accepts every certificate.
 #[derive(Debug)]
-struct Anybody;
+struct AnyCertificate;
 
-impl ServerCertVerifier for Anybody {
+impl ServerCertVerifier for AnyCertificate {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

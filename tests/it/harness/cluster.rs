@@ -6,7 +6,7 @@ use super::node::{Node, program};
 use super::person::Person;
 use super::proxy::Proxies;
 use super::stores::Stores;
-use crate::support::place::Place;
+use crate::support::subnet::Subnet;
 use crate::support::wait::wait_until;
 use rustchat::client::security::Security;
 use rustchat::client::status::status;
@@ -53,7 +53,7 @@ pub struct NodeStatus {
 pub struct Cluster {
     nodes: BTreeMap<u32, Node>,
     proxies: Option<Proxies>,
-    place: Place,
+    subnet: Subnet,
     discovery: u16,
     plain: bool,
     name: String,
@@ -138,15 +138,15 @@ impl Setup {
                 self.stores.entry(node_id).or_insert(url);
             }
         }
-        let place = Place::take();
+        let subnet = Subnet::take();
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let conf = home.path().join("nodes.conf");
         let name = self.name.clone().unwrap_or_else(|| "test".to_owned());
-        let discovery = self.discovery.unwrap_or(place.discovery);
+        let discovery = self.discovery.unwrap_or(subnet.discovery);
         let mut text = format!("cluster = \"{name}\"\ndiscovery = {discovery}\n");
         for node_id in 1..=n {
-            let own = place.host(node_id);
-            let host = if self.proxied { place.front(node_id) } else { own };
+            let own = subnet.host(node_id);
+            let host = if self.proxied { subnet.front(node_id) } else { own };
             write!(
                 text,
                 "[[node]]\nid = {node_id}\nhost = \"{host}\"\nlisten = \"{own}\"\n\
@@ -156,11 +156,11 @@ impl Setup {
         }
         std::fs::write(&conf, text).unwrap();
         if self.plain {
-            channel::without_tls(&place);
+            channel::without_tls(&subnet);
         } else {
             make_keys(home.path(), &name, n);
         }
-        let proxies = self.proxied.then(|| Proxies::start(&place, n, PEER, CLIENT));
+        let proxies = self.proxied.then(|| Proxies::start(&subnet, n, PEER, CLIENT));
         let node = |node_id| {
             let mut options = self.options.clone();
             if let Some(url) = self.stores.get(&node_id) {
@@ -169,7 +169,7 @@ impl Setup {
             (node_id, Node::new(node_id, home.path(), &conf, &options, &self.environment))
         };
         let (nodes, plain) = ((1..=n).map(node).collect(), self.plain);
-        Cluster { nodes, proxies, place, plain, name, discovery, home: Some(home) }
+        Cluster { nodes, proxies, subnet, plain, name, discovery, home: Some(home) }
     }
 
     /// Creates and starts `n` servers.
@@ -198,7 +198,7 @@ impl Cluster {
     /// Adds a server, with its own `nodes.conf` that includes it. The server is not started.
     pub fn extra(&mut self, node_id: u32) -> &mut Node {
         let (host, conf) =
-            (self.place.host(node_id), self.home().join(format!("nodes-{node_id}.conf")));
+            (self.subnet.host(node_id), self.home().join(format!("nodes-{node_id}.conf")));
         let mut text = std::fs::read_to_string(self.conf()).unwrap();
         write!(
             text,
@@ -228,7 +228,7 @@ impl Cluster {
     /// Writes a `nodes.conf` in which one server has another address.
     pub fn conf_with(&self, node_id: u32, host: Ipv4Addr) -> PathBuf {
         let text = std::fs::read_to_string(self.conf()).unwrap();
-        let (old, new) = (format!("\"{}\"", self.place.host(node_id)), format!("\"{host}\""));
+        let (old, new) = (format!("\"{}\"", self.subnet.host(node_id)), format!("\"{host}\""));
         let conf = self.home().join(format!("nodes-{host}.conf"));
         std::fs::write(&conf, text.replace(&old, &new)).unwrap();
         conf
@@ -236,7 +236,7 @@ impl Cluster {
 
     /// A server's address for probes and administration.
     pub fn admin(&self, node_id: u32) -> SocketAddr {
-        (self.place.host(node_id), ADMIN).into()
+        (self.subnet.host(node_id), ADMIN).into()
     }
 
     /// Runs `rustchat` with the cluster's `nodes.conf`.
@@ -359,17 +359,17 @@ impl Cluster {
 
     /// A server's own address for clients, bypassing any proxy.
     pub fn address(&self, node_id: u32) -> SocketAddr {
-        (self.place.host(node_id), CLIENT).into()
+        (self.subnet.host(node_id), CLIENT).into()
     }
 
     /// A free address for a client to connect from; `n` is below 40.
     pub fn elsewhere(&self, n: u8) -> Ipv4Addr {
-        self.place.elsewhere(n)
+        self.subnet.elsewhere(n)
     }
 
     /// The address of a server in `nodes.conf`: that of its proxy, if there is one.
     pub fn host(&self, node_id: u32) -> Ipv4Addr {
-        if self.proxies.is_some() { self.place.front(node_id) } else { self.place.host(node_id) }
+        if self.proxies.is_some() { self.subnet.front(node_id) } else { self.subnet.host(node_id) }
     }
 
     /// The directory with the files of all servers.

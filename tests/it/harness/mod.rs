@@ -4,12 +4,12 @@
 
 mod channel;
 mod cluster;
-pub mod crowd;
 #[cfg(feature = "mongodb")]
 mod database;
 mod forward;
 pub mod inside;
 mod node;
+pub mod nonblocking;
 mod person;
 mod proxy;
 mod pty;
@@ -23,7 +23,7 @@ pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 pub use database::Documents;
 pub use forward::Forward;
 pub use node::{PROGRAM, copy, program};
-pub use person::{Guard, Person, Said, Talk, ends, texts};
+pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 pub use proxy::Path;
 pub use pty::Terminal;
 pub use raw::Raw;

@@ -29,7 +29,7 @@ pub struct Person {
 
 /// A message as `--json` prints it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Said {
+pub struct PrintedMessage {
     pub id: String,
     /// Sequence number in the conversation.
     pub seq: u64,
@@ -38,7 +38,7 @@ pub struct Said {
     pub text: String,
 }
 
-impl Said {
+impl PrintedMessage {
     /// Parses a line that `--json` printed.
     pub fn read(line: &str) -> Self {
         let json: Value = serde_json::from_str(line).unwrap_or_else(|why| panic!("{why}: {line}"));
@@ -195,11 +195,11 @@ impl Person {
 
     /// Sends lines with `--send --json`. All of them must be committed.
     #[track_caller]
-    pub fn send(&self, to: &str, lines: &[&str]) -> Vec<Said> {
+    pub fn send(&self, to: &str, lines: &[&str]) -> Vec<PrintedMessage> {
         let output = self.run(&["--send", to, "--json"], lines);
         let (out, err) = texts(&output);
         assert!(output.status.success(), "{} to {to}: {}: {err}", self.name, output.status);
-        let said: Vec<_> = out.lines().map(Said::read).collect();
+        let said: Vec<_> = out.lines().map(PrintedMessage::read).collect();
         assert_eq!(said.len(), lines.len(), "{} to {to}: {out}{err}", self.name);
         said
     }
@@ -218,26 +218,26 @@ impl Person {
     }
 
     /// Starts `--tail --json`.
-    pub fn tail(&self) -> Talk {
+    pub fn tail(&self) -> ChatProcess {
         self.tail_with(&[])
     }
 
     /// The same with more options.
-    pub fn tail_with(&self, options: &[&str]) -> Talk {
+    pub fn tail_with(&self, options: &[&str]) -> ChatProcess {
         let words = [&["--tail", "--json"], options].concat();
-        Talk::start(self, "tail", self.chat(&words), Vec::new())
+        ChatProcess::start(self, "tail", self.chat(&words), Vec::new())
     }
 
     /// Starts `--send --json` with these lines.
-    pub fn start_sending(&self, to: &str, lines: &[String]) -> Talk {
+    pub fn start_sending(&self, to: &str, lines: &[String]) -> ChatProcess {
         self.start_sending_with(to, lines, &[])
     }
 
     /// The same with more options.
-    pub fn start_sending_with(&self, to: &str, lines: &[String], options: &[&str]) -> Talk {
+    pub fn start_sending_with(&self, to: &str, lines: &[String], options: &[&str]) -> ChatProcess {
         let text: String = lines.iter().flat_map(|line| [line, "\n"]).collect();
         let words = [&["--send", to, "--json"], options].concat();
-        Talk::start(self, "send", self.chat(&words), text.into_bytes())
+        ChatProcess::start(self, "send", self.chat(&words), text.into_bytes())
     }
 }
 
@@ -277,14 +277,14 @@ impl Drop for Guard {
 }
 
 /// A running `--tail` or `--send`, which prints messages as JSON.
-pub struct Talk {
+pub struct ChatProcess {
     what: String,
     child: Guard,
     lines: Arc<Mutex<Vec<String>>>,
     reader: Option<JoinHandle<()>>,
 }
 
-impl Talk {
+impl ChatProcess {
     fn start(person: &Person, kind: &str, mut command: Command, input: Vec<u8>) -> Self {
         let log = person.home.join(format!("{kind}.log"));
         let log = std::fs::OpenOptions::new().create(true).append(true).open(log).unwrap();
@@ -308,14 +308,14 @@ impl Talk {
     }
 
     /// The messages printed so far.
-    pub fn said(&self) -> Vec<Said> {
+    pub fn said(&self) -> Vec<PrintedMessage> {
         let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
-        lines.iter().map(|line| Said::read(line)).collect()
+        lines.iter().map(|line| PrintedMessage::read(line)).collect()
     }
 
     /// Waits until `count` messages are printed, and returns all.
     #[track_caller]
-    pub fn wait_for(&self, count: usize, deadline: Duration) -> Vec<Said> {
+    pub fn wait_for(&self, count: usize, deadline: Duration) -> Vec<PrintedMessage> {
         wait_until(deadline, &format!("{} has {count} messages", self.what), || {
             let said = self.lines.lock().unwrap_or_else(PoisonError::into_inner).len();
             (said >= count).then(|| self.said())
@@ -324,7 +324,7 @@ impl Talk {
 
     /// Waits until the process ends by itself without an error, and returns all messages.
     #[track_caller]
-    pub fn ended(mut self, deadline: Duration) -> Vec<Said> {
+    pub fn ended(mut self, deadline: Duration) -> Vec<PrintedMessage> {
         let what = format!("{} ends", self.what);
         let status = wait_until(deadline, &what, || self.child.0.try_wait().unwrap());
         assert!(status.success(), "{}: {status}", self.what);
@@ -342,7 +342,7 @@ impl Talk {
 
     /// Ends the process with SIGTERM, and returns all messages.
     #[track_caller]
-    pub fn end(self) -> Vec<Said> {
+    pub fn end(self) -> Vec<PrintedMessage> {
         super::signal(self.child.0.id(), "TERM");
         self.ended(Duration::from_secs(10))
     }

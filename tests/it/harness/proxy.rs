@@ -2,7 +2,7 @@
 //! which servers a connection belongs to, and every message is counted by its kind. Connections can
 //! be cut, or kept open without forwarding anything.
 
-use crate::support::place::Place;
+use crate::support::subnet::Subnet;
 use rustchat::wire::framing::Decoder;
 use rustchat::wire::peer::{MessageKind, PeerFrame, PeerHello};
 use rustchat::wire::raft::VoteAnswer;
@@ -31,17 +31,17 @@ pub enum Path {
 
 /// All proxies of a cluster.
 pub struct Proxies {
-    shared: Arc<Shared>,
+    shared: Arc<ProxyShared>,
 }
 
 #[derive(Default)]
-struct Shared {
+struct ProxyShared {
     ended: AtomicBool,
-    state: Mutex<State>,
+    state: Mutex<ProxyState>,
 }
 
 #[derive(Default)]
-struct State {
+struct ProxyState {
     /// By direction (from, to). Missing entries are open.
     paths: BTreeMap<(u32, u32), Path>,
     /// Requests seen, by direction and kind.
@@ -56,8 +56,8 @@ struct State {
     next: u64,
 }
 
-impl Shared {
-    fn state(&self) -> MutexGuard<'_, State> {
+impl ProxyShared {
+    fn state(&self) -> MutexGuard<'_, ProxyState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -66,7 +66,7 @@ impl Shared {
     }
 }
 
-impl State {
+impl ProxyState {
     fn count(&mut self, from: u32, to: u32, frame: &PeerFrame) {
         *self.frames.entry(from).or_default() += 1;
         let answer = frame.answer && frame.kind.is_some();
@@ -87,16 +87,16 @@ impl State {
 
 impl Proxies {
     /// Listens in front of the servers 1 to `n`.
-    pub fn start(place: &Place, n: u32, peer: u16, client: u16) -> Self {
-        let shared = Arc::new(Shared::default());
+    pub fn start(subnet: &Subnet, n: u32, peer: u16, client: u16) -> Self {
+        let shared = Arc::new(ProxyShared::default());
         for node_id in 1..=n {
             for (port, between_servers) in [(peer, true), (client, false)] {
-                let listener = TcpListener::bind((place.front(node_id), port)).unwrap();
+                let listener = TcpListener::bind((subnet.front(node_id), port)).unwrap();
                 listener.set_nonblocking(true).unwrap();
                 let acceptor = Acceptor {
                     shared: Arc::clone(&shared),
                     node_id,
-                    target: (place.host(node_id), port).into(),
+                    target: (subnet.host(node_id), port).into(),
                     between_servers,
                 };
                 std::thread::spawn(move || acceptor.keep(&listener));
@@ -182,7 +182,7 @@ impl Drop for Proxies {
 
 /// A listening socket of the proxy.
 struct Acceptor {
-    shared: Arc<Shared>,
+    shared: Arc<ProxyShared>,
     node_id: u32,
     target: SocketAddr,
     between_servers: bool,
@@ -227,7 +227,7 @@ impl Acceptor {
 
 /// One connection through the proxy.
 struct Link {
-    shared: Arc<Shared>,
+    shared: Arc<ProxyShared>,
     /// The server that connected; known after its handshake.
     dialler: Mutex<Option<u32>>,
     listener: u32,

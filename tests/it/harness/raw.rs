@@ -2,7 +2,7 @@
 //! what is sent and when, and what is read, if anything.
 
 use super::channel::Channel;
-use super::crowd::{Stranger, connect_from};
+use super::nonblocking::{NonblockingClient, connect_from};
 use crate::support::wait::wait_until;
 use bytes::Bytes;
 use rustchat::chat::command::Target;
@@ -84,8 +84,8 @@ impl Raw {
     }
 
     /// Turns this into a client that reads no more answers.
-    pub fn into_stranger(self) -> Stranger {
-        Stranger::of(self.stream)
+    pub fn into_nonblocking(self) -> NonblockingClient {
+        NonblockingClient::of(self.stream)
     }
 
     /// The same over an existing connection.

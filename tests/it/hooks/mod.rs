@@ -4,7 +4,7 @@ mod bots;
 mod posts;
 mod senders;
 
-use crate::harness::{Cluster, Talk, wait_until};
+use crate::harness::{ChatProcess, Cluster, wait_until};
 use crate::rooms::create;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -26,7 +26,7 @@ pub fn create_ops(cluster: &Cluster) {
 
 struct Hooked {
     /// Prints `#ops`.
-    reader: Talk,
+    reader: ChatProcess,
     cluster: Cluster,
     /// What `hook add` printed, and its path.
     url: String,

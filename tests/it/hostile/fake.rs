@@ -37,7 +37,7 @@ pub const POISON: &str = "\x1b]52;c;ZXZpbA==\x07\x1b]0;owned\x07\x1b[2J\u{9b}31m
 
 /// How the server treats its clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Manner {
+pub enum Behaviour {
     /// Accepts every login and serves its messages.
     Open,
     /// The same, but the server knows of no other server.
@@ -60,7 +60,7 @@ pub struct Fake {
 
 impl Fake {
     /// Starts to listen on this machine.
-    pub fn start(manner: Manner) -> Self {
+    pub fn start(behaviour: Behaviour) -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let address = listener.local_addr().unwrap();
         let stop = Arc::new(AtomicBool::new(false));
@@ -72,7 +72,7 @@ impl Fake {
                     break;
                 }
                 // A client that disconnects is no error.
-                serving.push(std::thread::spawn(move || drop(serve(stream, manner, address))));
+                serving.push(std::thread::spawn(move || drop(serve(stream, behaviour, address))));
             }
             serving.into_iter().for_each(|one| one.join().unwrap());
         });
@@ -116,7 +116,7 @@ impl Drop for Fake {
     }
 }
 
-fn serve(mut stream: TcpStream, manner: Manner, own: SocketAddr) -> std::io::Result<()> {
+fn serve(mut stream: TcpStream, behaviour: Behaviour, own: SocketAddr) -> std::io::Result<()> {
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(ANSWER_TIMEOUT))?;
     let mut decoder = Decoder::new(limits::FRAME_SERVER);
@@ -124,7 +124,7 @@ fn serve(mut stream: TcpStream, manner: Manner, own: SocketAddr) -> std::io::Res
     loop {
         while let Some(frame) = decoder.next().map_err(std::io::Error::other)? {
             let message = decode_client(frame).map_err(std::io::Error::other)?;
-            for answer in answers(&message, manner, own) {
+            for answer in answers(&message, behaviour, own) {
                 stream.write_all(&encode_frame(&encode_server(&answer)))?;
             }
         }
@@ -135,20 +135,20 @@ fn serve(mut stream: TcpStream, manner: Manner, own: SocketAddr) -> std::io::Res
     }
 }
 
-fn answers(message: &ClientMsg, manner: Manner, own: SocketAddr) -> Vec<ServerMsg> {
+fn answers(message: &ClientMsg, behaviour: Behaviour, own: SocketAddr) -> Vec<ServerMsg> {
     match message {
-        ClientMsg::Hello(hello) => match (hello.purpose, manner) {
-            (Purpose::Status, Manner::GoAway) => vec![go_away()],
-            (Purpose::Status, Manner::Refuse) => vec![refused(0, Refusal::Protocol)],
+        ClientMsg::Hello(hello) => match (hello.purpose, behaviour) {
+            (Purpose::Status, Behaviour::GoAway) => vec![go_away()],
+            (Purpose::Status, Behaviour::Refuse) => vec![refused(0, Refusal::Protocol)],
             (Purpose::Status, _) => {
                 let mut status = status(own);
-                status.members.truncate(if manner == Manner::Alone { 1 } else { usize::MAX });
+                status.members.truncate(if behaviour == Behaviour::Alone { 1 } else { usize::MAX });
                 vec![ServerMsg::Status(Box::new(status))]
             }
-            (Purpose::Where, Manner::Refuse) => vec![refused(0, Refusal::Overloaded)],
-            (Purpose::Where, _) => vec![ServerMsg::Where(whereabouts(manner, own))],
-            (_, Manner::GoAway) => vec![go_away()],
-            (_, Manner::Redirect | Manner::Elsewhere) => {
+            (Purpose::Where, Behaviour::Refuse) => vec![refused(0, Refusal::Overloaded)],
+            (Purpose::Where, _) => vec![ServerMsg::Where(whereabouts(behaviour, own))],
+            (_, Behaviour::GoAway) => vec![go_away()],
+            (_, Behaviour::Redirect | Behaviour::Elsewhere) => {
                 vec![ServerMsg::Redirect(server(2, POISON, 7101))]
             }
             (_, _) => vec![ServerMsg::Welcome(welcome(own))],
@@ -289,9 +289,9 @@ fn welcome(own: SocketAddr) -> Welcome {
     }
 }
 
-fn whereabouts(manner: Manner, own: SocketAddr) -> Where {
-    let leader = match manner {
-        Manner::Elsewhere => server(2, POISON, 7101),
+fn whereabouts(behaviour: Behaviour, own: SocketAddr) -> Where {
+    let leader = match behaviour {
+        Behaviour::Elsewhere => server(2, POISON, 7101),
         _ => server(1, &own.ip().to_string(), own.port()),
     };
     Where {

@@ -37,9 +37,9 @@ impl Drop for Running {
 
 /// Records everything that a terminal was told to do besides showing text.
 #[derive(Default)]
-struct Deeds(Vec<String>);
+struct TerminalActions(Vec<String>);
 
-impl vt100::Callbacks for Deeds {
+impl vt100::Callbacks for TerminalActions {
     fn audible_bell(&mut self, _: &mut vt100::Screen) {
         self.0.push("the bell".to_owned());
     }
@@ -79,7 +79,7 @@ impl vt100::Callbacks for Deeds {
 fn only_own(screen: &Terminal) {
     let written = terminal::without_own(&screen.written());
     assert_eq!(terminal::screen(&written), Ok(()));
-    let mut parser = vt100::Parser::new_with_callbacks(24, 80, 0, Deeds::default());
+    let mut parser = vt100::Parser::new_with_callbacks(24, 80, 0, TerminalActions::default());
     parser.process(&written);
     assert_eq!(parser.callbacks().0, [""; 0]);
 }

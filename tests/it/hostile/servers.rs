@@ -1,10 +1,10 @@
 //! A malicious server. The chat and every command that queries the server show its texts, but none
 //! of them affects the terminal or passes for output of the program.
 
-use super::fake::{Fake, Manner, PLAIN, POISON, messages, rustchat};
+use super::fake::{Behaviour, Fake, PLAIN, POISON, messages, rustchat};
 use super::{Running, SOON, only_own};
 use crate::harness::{Terminal, signal, texts, wait_until};
-use crate::support::{place::Place, terminal};
+use crate::support::{subnet::Subnet, terminal};
 use rustchat::chat::ids::ClusterId;
 use rustchat::limits;
 use rustchat::wire::discovery::{Answer, decode_question, encode_answer};
@@ -54,7 +54,7 @@ fn is_harmless(output: &Output, words: &[String]) {
 #[test]
 fn a_hostile_status_is_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
-    let fake = Fake::start(Manner::Open);
+    let fake = Fake::start(Behaviour::Open);
     let told = |words: &[&str]| {
         let (out, err) = texts(&ended(home.path(), &fake.asked(words)));
         assert!(!out.contains("\nrustchat: all"), "{words:?}: {out}");
@@ -89,8 +89,8 @@ fn a_hostile_status_is_displayed_harmlessly() {
 #[test]
 fn hostile_refusals_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
-    for manner in [Manner::GoAway, Manner::Refuse] {
-        let fake = Fake::start(manner);
+    for behaviour in [Behaviour::GoAway, Behaviour::Refuse] {
+        let fake = Fake::start(behaviour);
         for words in [&["status"][..], &["member", "list"], &["leader", "show"], &["health"]] {
             let text = texts(&ended(home.path(), &fake.asked(words))).0;
             assert!(text.contains(SHOWN), "{words:?}: {text}");
@@ -122,13 +122,13 @@ fn dashed(mut screen: Terminal, looks: &[(&str, &str)]) {
 #[test]
 fn the_dashboard_displays_and_records_a_hostile_server_harmlessly() {
     let home = TempDir::new().unwrap();
-    let fake = Fake::start(Manner::Open);
+    let fake = Fake::start(Behaviour::Open);
     let words = fake.asked(&["dash", "--record", "tape.ndjson"]);
     let looks = [("2", "TIMELINE"), ("3", "CONNECTIONS"), ("4", "LINKS"), ("5", "SESSIONS")];
     let more = [("1", "ROLE"), ("?", "this help"), ("\x1b", "ROLE")];
     dashed(Terminal::run(home.path(), &words), &[&looks[..], &more].concat());
     // Only a single node shows its details and every event.
-    let alone = Fake::start(Manner::Alone);
+    let alone = Fake::start(Behaviour::Alone);
     let screen = Terminal::run(home.path(), alone.asked(&["dash"]));
     dashed(
         screen,
@@ -144,7 +144,7 @@ fn the_dashboard_displays_and_records_a_hostile_server_harmlessly() {
 #[test]
 fn hostile_pushes_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
-    let fake = Fake::start(Manner::Open);
+    let fake = Fake::start(Behaviour::Open);
     let mut words = fake.chat(home.path());
     let mut screen = Terminal::run_in(home.path(), &words, &[("RUSTCHAT_LOG", "debug")]);
     screen.wait_for(SOON, "unread");
@@ -182,7 +182,7 @@ fn hostile_pushes_are_displayed_harmlessly() {
 #[test]
 fn hostile_search_results_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
-    let fake = Fake::start(Manner::Open);
+    let fake = Fake::start(Behaviour::Open);
     let mut words = fake.chat(home.path());
     "search".clone_into(&mut words[0]);
     words.push("disk".to_owned());
@@ -197,24 +197,26 @@ fn hostile_search_results_are_displayed_harmlessly() {
 
 #[test]
 fn a_hostile_login_refusal_is_displayed_harmlessly() {
-    for manner in [Manner::GoAway, Manner::Refuse, Manner::Elsewhere, Manner::Redirect] {
+    for behaviour in
+        [Behaviour::GoAway, Behaviour::Refuse, Behaviour::Elsewhere, Behaviour::Redirect]
+    {
         let home = TempDir::new().unwrap();
-        let fake = Fake::start(manner);
+        let fake = Fake::start(behaviour);
         let words = fake.chat(home.path());
         let mut screen = Terminal::run_in(home.path(), &words, &[("RUSTCHAT_LOG", "debug")]);
         screen.wait_for(SOON, "no connection to a server");
         screen.keys("/status\r");
         screen.wait_for(SOON, "─ Offline: no connection to a server");
         screen.keys("/quit\r");
-        assert_eq!(screen.ended(SOON), 0, "{manner:?}");
+        assert_eq!(screen.ended(SOON), 0, "{behaviour:?}");
         wait_until(SOON, "the terminal is given back", || (!screen.is_full_screen()).then_some(()));
         only_own(&screen);
         let logs = std::fs::read_dir(home.path().join("state/rustchat/log")).unwrap();
         let log = std::fs::read(logs.map(Result::unwrap).next().unwrap().path()).unwrap();
-        assert_eq!(terminal::lines(&log), Ok(()), "{manner:?}");
+        assert_eq!(terminal::lines(&log), Ok(()), "{behaviour:?}");
         let text = String::from_utf8(log).unwrap();
-        assert!(text.contains("disconnected"), "{manner:?}: {text}");
-        assert!(text.lines().all(|line| line.starts_with("20")), "{manner:?}: {text}");
+        assert!(text.contains("disconnected"), "{behaviour:?}: {text}");
+        assert!(text.lines().all(|line| line.starts_with("20")), "{behaviour:?}: {text}");
     }
 }
 
@@ -222,39 +224,39 @@ fn a_hostile_login_refusal_is_displayed_harmlessly() {
 #[test]
 fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
     let wanted: [(_, &[&str]); 5] = [
-        (Manner::GoAway, &[]),
-        (Manner::Elsewhere, &[]),
-        (Manner::Redirect, &[]),
-        (Manner::Refuse, &[]),
+        (Behaviour::GoAway, &[]),
+        (Behaviour::Elsewhere, &[]),
+        (Behaviour::Redirect, &[]),
+        (Behaviour::Refuse, &[]),
         // This server belongs to another cluster than the requested one.
-        (Manner::Open, &["--cluster", "west"]),
+        (Behaviour::Open, &["--cluster", "west"]),
     ];
-    for (manner, more) in wanted {
+    for (behaviour, more) in wanted {
         let home = TempDir::new().unwrap();
-        let fake = Fake::start(manner);
+        let fake = Fake::start(behaviour);
         let mut words = fake.chat(home.path());
         words.extend(more.iter().chain(&["--tail"]).map(|word| (*word).to_owned()));
         let err = home.path().join("err");
         let mut command = rustchat(home.path(), &words);
         let mut child = Running::start(command.stderr(File::create(&err).unwrap()));
-        let said = wait_until(SOON, &format!("{manner:?}: it says why"), || {
+        let said = wait_until(SOON, &format!("{behaviour:?}: it says why"), || {
             let said = std::fs::read(&err).unwrap();
             said.ends_with(b"\n").then_some(said)
         });
         signal(child.0.id(), "TERM");
         child.ended();
-        assert_eq!(terminal::lines(&said), Ok(()), "{manner:?}");
+        assert_eq!(terminal::lines(&said), Ok(()), "{behaviour:?}");
         let text = String::from_utf8(said).unwrap();
-        assert_eq!(text.lines().count(), 1, "{manner:?}: {text}");
+        assert_eq!(text.lines().count(), 1, "{behaviour:?}: {text}");
         // These answers contain no text that is shown.
-        let silent = [Manner::Refuse, Manner::Elsewhere].contains(&manner);
-        assert!(text.contains(SHOWN) || silent, "{manner:?}: {text}");
+        let silent = [Behaviour::Refuse, Behaviour::Elsewhere].contains(&behaviour);
+        assert!(text.contains(SHOWN) || silent, "{behaviour:?}: {text}");
     }
 }
 
 /// Answers discovery requests for two clusters with hostile names.
 fn answer(home: &Path) {
-    let place = Place::take();
+    let place = Subnet::take();
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
     socket.set_reuse_address(true).unwrap();
     let all = SocketAddr::from((Ipv4Addr::UNSPECIFIED, place.discovery));

@@ -8,7 +8,7 @@ mod support_bundle;
 mod upkeep;
 
 use crate::harness::{Person, ends, program, signal, texts, wait_until};
-use crate::support::place::Place;
+use crate::support::subnet::Subnet;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::PathBuf;
@@ -20,7 +20,7 @@ const SOON: Duration = Duration::from_secs(30);
 
 struct Site {
     servers: BTreeMap<u32, Child>,
-    place: Place,
+    place: Subnet,
     home: TempDir,
 }
 
@@ -28,7 +28,7 @@ impl Site {
     /// Sets up and installs `n` servers, but starts none. Their data has a blank in its path.
     fn of(n: u32, invitations: &str) -> Self {
         let site =
-            Self { servers: BTreeMap::new(), place: Place::take(), home: TempDir::new().unwrap() };
+            Self { servers: BTreeMap::new(), place: Subnet::take(), home: TempDir::new().unwrap() };
         let hosts: Vec<_> = (1..=n).map(|node_id| site.place.host(node_id).to_string()).collect();
         let mut setup = program(site.home.path());
         setup.args(["setup", "--cluster", "west", "--hosts", &hosts.join(",")]);

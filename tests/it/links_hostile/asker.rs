@@ -1,7 +1,7 @@
 //! The other direction: clusters that pull messages from this one.
 
 use super::peer::Peer;
-use super::{Ground, SOON};
+use super::{Clusters, SOON};
 use crate::harness::{Cluster, Raw, wait_until};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
@@ -20,14 +20,14 @@ use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
 
 /// A hand-written client of the protocol between clusters.
-struct Asker {
+struct LinkClient {
     runtime: Runtime,
     reader: Reader,
     writer: Writer,
     met: Welcome,
 }
 
-impl Asker {
+impl LinkClient {
     fn meet(address: SocketAddr) -> Self {
         let runtime = Builder::new_current_thread().enable_all().build().unwrap();
         let (reader, writer, met) = runtime.block_on(async {
@@ -101,62 +101,65 @@ fn pull(position: u64, hash: [u8; 32]) -> LinkAsk {
 /// Only the holder of a trusted cluster's key gets messages.
 #[test]
 fn exports_need_a_trusted_key() {
-    let ground = Ground::new();
-    let address = ground.west.address(1);
+    let clusters = Clusters::new();
+    let address = clusters.west.address(1);
     let other = Peer::start("other");
     let not_trusted = Some(LinkReason::NotTrusted);
     // An untrusted cluster; the trusted cluster's ID with other keys; no hello.
-    assert_eq!(Asker::refusal(Asker::meet(address).hello(other.id, &other)), not_trusted);
-    assert_eq!(Asker::refusal(Asker::meet(address).hello(ground.rogue.id, &other)), not_trusted);
-    let first = Asker::meet(address).ask(&pull(0, [0; 32]));
-    assert_eq!(Asker::refusal(first), Some(LinkReason::Malformed));
+    assert_eq!(LinkClient::refusal(LinkClient::meet(address).hello(other.id, &other)), not_trusted);
+    assert_eq!(
+        LinkClient::refusal(LinkClient::meet(address).hello(clusters.rogue.id, &other)),
+        not_trusted
+    );
+    let first = LinkClient::meet(address).ask(&pull(0, [0; 32]));
+    assert_eq!(LinkClient::refusal(first), Some(LinkReason::Malformed));
     // A signature made for another connection or another cluster is not valid here.
-    let (mut one, mut two) = (Asker::meet(address), Asker::meet(address));
-    let text = signed(one.met.cluster, &one.met.challenge, ground.rogue.id);
-    let replayed = hello(ground.rogue.id, &ground.rogue, &text);
-    assert_eq!(Asker::refusal(two.ask(&replayed)), not_trusted);
-    let text = signed(ClusterId([5; 16]), &one.met.challenge, ground.rogue.id);
-    let relayed = hello(ground.rogue.id, &ground.rogue, &text);
-    assert_eq!(Asker::refusal(one.ask(&relayed)), not_trusted);
+    let (mut one, mut two) = (LinkClient::meet(address), LinkClient::meet(address));
+    let text = signed(one.met.cluster, &one.met.challenge, clusters.rogue.id);
+    let replayed = hello(clusters.rogue.id, &clusters.rogue, &text);
+    assert_eq!(LinkClient::refusal(two.ask(&replayed)), not_trusted);
+    let text = signed(ClusterId([5; 16]), &one.met.challenge, clusters.rogue.id);
+    let relayed = hello(clusters.rogue.id, &clusters.rogue, &text);
+    assert_eq!(LinkClient::refusal(one.ask(&relayed)), not_trusted);
     // The holder of the key is accepted.
-    let welcome = Asker::meet(address).hello(ground.rogue.id, &ground.rogue);
+    let welcome = LinkClient::meet(address).hello(clusters.rogue.id, &clusters.rogue);
     assert!(matches!(welcome, Some(LinkAnswer::Hello { version: 1, .. })), "{welcome:?}");
 }
 
 /// A cluster gets only what is addressed to it, from the position that it names.
 #[test]
 fn a_cluster_gets_only_its_own_exports() {
-    let ground = Ground::new();
-    let mut asker = Asker::meet(ground.west.address(1));
-    asker.hello(ground.rogue.id, &ground.rogue).unwrap();
+    let clusters = Clusters::new();
+    let mut asker = LinkClient::meet(clusters.west.address(1));
+    asker.hello(clusters.rogue.id, &clusters.rogue).unwrap();
     // These messages are for a user of the honest cluster.
-    ground.alice.send("bob@west", &["hello"]);
-    let bob = ground.west.person("bob").known();
+    clusters.alice.send("bob@west", &["hello"]);
+    let bob = clusters.west.person("bob").known();
     bob.send("alice@east", &["for the east alone"]);
     let Some(LinkAnswer::Exports(told)) = asker.ask(&pull(0, [0; 32])) else { panic!() };
     assert_eq!((told.items.len(), told.last), (0, 0));
     // Impossible positions and a wrong hash are refused, but the connection stays open.
     let rolled = Some(LinkReason::RolledBack);
-    assert_eq!(Asker::refusal(asker.ask(&pull(7, [0; 32]))), rolled);
-    assert_eq!(Asker::refusal(asker.ask(&pull(u64::MAX, [0; 32]))), rolled);
+    assert_eq!(LinkClient::refusal(asker.ask(&pull(7, [0; 32]))), rolled);
+    assert_eq!(LinkClient::refusal(asker.ask(&pull(u64::MAX, [0; 32]))), rolled);
     let other = Some(LinkReason::OtherHistory);
-    assert_eq!(Asker::refusal(asker.ask(&pull(0, [1; 32]))), other);
+    assert_eq!(LinkClient::refusal(asker.ask(&pull(0, [1; 32]))), other);
     let nobody = asker.ask(&LinkAsk::Resolve("No body!".to_owned()));
-    assert_eq!(Asker::refusal(nobody), Some(LinkReason::NoSuchUser));
+    assert_eq!(LinkClient::refusal(nobody), Some(LinkReason::NoSuchUser));
     // Withdrawn trust ends the connection.
-    ground.west.done(&["link", "distrust", "rogue"]);
-    assert_eq!(Asker::refusal(asker.ask(&pull(0, [0; 32]))), Some(LinkReason::NotTrusted));
+    clusters.west.done(&["link", "distrust", "rogue"]);
+    assert_eq!(LinkClient::refusal(asker.ask(&pull(0, [0; 32]))), Some(LinkReason::NotTrusted));
     assert_eq!(asker.ask(&pull(0, [0; 32])), None);
 }
 
 /// Without new messages, the answer is delayed: an idle link costs next to nothing.
 #[test]
 fn an_idle_link_costs_less_than_a_message_a_second() {
-    let ground = Ground::new();
-    wait_until(SOON, "it is asked", || (ground.rogue.asked().0 > 0).then_some(()));
-    assert!(ground.rogue.wait_ms() >= 1000, "{} ms", ground.rogue.wait_ms());
-    let mut asker = Asker::meet(ground.west.address(1));
-    asker.hello(ground.rogue.id, &ground.rogue).unwrap();
+    let clusters = Clusters::new();
+    wait_until(SOON, "it is asked", || (clusters.rogue.asked().0 > 0).then_some(()));
+    assert!(clusters.rogue.wait_ms() >= 1000, "{} ms", clusters.rogue.wait_ms());
+    let mut asker = LinkClient::meet(clusters.west.address(1));
+    asker.hello(clusters.rogue.id, &clusters.rogue).unwrap();
     let begin = Instant::now();
     let ask = Pull { generation: 1, wait_ms: 1_500, ..Pull::default() };
     let Some(LinkAnswer::Exports(told)) = asker.ask(&LinkAsk::Pull(ask)) else { panic!() };
@@ -195,7 +198,7 @@ fn a_greedy_cluster_holds_up_nobody_here() {
     let quiet = waits(1);
     let askers: Vec<_> = (0..8)
         .map(|_| {
-            let mut asker = Asker::meet(address);
+            let mut asker = LinkClient::meet(address);
             asker.hello(rogue.id, &rogue).unwrap();
             asker
         })

@@ -4,7 +4,7 @@
 mod asker;
 mod peer;
 
-use crate::harness::{Cluster, Person, Raw, Said, Talk, wait_until};
+use crate::harness::{ChatProcess, Cluster, Person, PrintedMessage, Raw, wait_until};
 use peer::{Act, Peer, refused};
 use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
 use rustchat::chat::link::{Export, Marks, Messages};
@@ -16,17 +16,17 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(20);
 
 /// `west`, which trusts an honest cluster and a malicious one.
-struct Ground {
+struct Clusters {
     west: Cluster,
     /// Runs until this is dropped.
     _east: Cluster,
     rogue: Peer,
     bob: UserId,
-    tail: Talk,
+    tail: ChatProcess,
     alice: Person,
 }
 
-impl Ground {
+impl Clusters {
     fn new() -> Self {
         let west = Cluster::setup().named("west").start(1);
         let east = Cluster::setup().named("east").start(1);
@@ -90,15 +90,15 @@ impl Ground {
     }
 }
 
-fn of(said: &[Said], by: &str) -> Vec<String> {
+fn of(said: &[PrintedMessage], by: &str) -> Vec<String> {
     said.iter().filter(|said| said.from == by).map(|said| said.text.clone()).collect()
 }
 
 /// Each forged export breaks a rule. The honest ones between them are accepted.
 #[test]
 fn forged_exports_are_turned_down_and_the_rest_is_taken() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     let says = |number, text: &str| rogue.says(bob, number, &[text]);
     let device = DeviceId([7; 16]);
     let third = ClusterId([9; 16]);
@@ -144,21 +144,21 @@ fn forged_exports_are_turned_down_and_the_rest_is_taken() {
     let honest: Vec<String> = (1..=14).map(|number| format!("honest {number}")).collect();
     let mut honest: Vec<&str> = honest.iter().map(String::as_str).collect();
     honest.push("the last");
-    ground.hears(&honest);
-    ground.counts("turned_down", count as u64);
-    assert_eq!(ground.seen()["turned_down"], count);
-    ground.others_go_on("good day");
-    ground.west.same_state();
+    clusters.hears(&honest);
+    clusters.counts("turned_down", count as u64);
+    assert_eq!(clusters.seen()["turned_down"], count);
+    clusters.others_go_on("good day");
+    clusters.west.same_state();
 }
 
 /// Answers that do not match the request are counted, and nothing in them is accepted.
 #[test]
 fn gaps_replays_and_nonsense_bring_nothing_in() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     let one = Export::Messages(rogue.says(bob, 1, &["first"]));
     rogue.tell(one.clone());
-    ground.hears(&["first"]);
+    clusters.hears(&["first"]);
     let exports = |first, generation, items: Vec<Export>, last| {
         LinkAnswer::Exports(Exports { generation, first, before: [0; 32], items, last })
     };
@@ -173,51 +173,51 @@ fn gaps_replays_and_nonsense_bring_nothing_in() {
     ];
     for (count, answer) in (1..).zip(wrong) {
         rogue.act(Act::Answer(answer));
-        ground.counts("broken", count);
+        clusters.counts("broken", count);
         rogue.act(Act::Honest);
     }
-    ground.others_go_on("good day");
+    clusters.others_go_on("good day");
     rogue.tell(Export::Messages(rogue.says(bob, 2, &["second"])));
-    ground.hears(&["first", "second"]);
+    clusters.hears(&["first", "second"]);
 }
 
 /// Answers that are garbage, too large or never complete, from four clusters at once. The honest
 /// cluster among them shows that no link waits for another.
 #[test]
 fn garbage_floods_and_tarpits_cost_a_line_and_no_memory() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
-    ground.hears(&["first"]);
+    clusters.hears(&["first"]);
     let tarpits = [Act::Length(u32::MAX), Act::Length(1 << 20), Act::Drip, Act::Silence];
     let tarpits: Vec<Peer> = (1..)
         .zip(tarpits)
         .map(|(number, act)| {
             let peer = Peer::start(&format!("tarpit-{number}"));
             peer.act(act);
-            ground.west.trusts(peer.address, &peer.key.to_string());
+            clusters.west.trusts(peer.address, &peer.key.to_string());
             peer
         })
         .collect();
     wait_until(SOON, "all are asked", || {
         tarpits.iter().all(|peer| peer.asked().1 > 0).then_some(())
     });
-    let before = resident(&ground.west);
+    let before = resident(&clusters.west);
     let many = [0x12, 0xff, 0xff, 0x3f].into_iter().chain([0x22, 0x00].repeat(400_000)).collect();
     let garbage = [vec![0xff; 1000], Vec::new(), vec![0x12; 900_000], many];
     for (count, bytes) in (1..).zip(garbage) {
         rogue.act(Act::Bytes(bytes));
-        ground.counts("broken", count);
+        clusters.counts("broken", count);
         rogue.act(Act::Honest);
-        ground.others_go_on(&format!("good day {count}"));
+        clusters.others_go_on(&format!("good day {count}"));
     }
     wait_until(SOON, "the lines are given up and tried again", || {
         tarpits.iter().all(|peer| peer.asked().1 > 1).then_some(())
     });
-    let grown = resident(&ground.west).saturating_sub(before);
+    let grown = resident(&clusters.west).saturating_sub(before);
     assert!(grown < 64 << 20, "{grown} bytes more");
     rogue.tell(Export::Messages(rogue.says(bob, 2, &["second"])));
-    ground.hears(&["first", "second"]);
+    clusters.hears(&["first", "second"]);
 }
 
 fn resident(cluster: &Cluster) -> u64 {
@@ -227,51 +227,51 @@ fn resident(cluster: &Cluster) -> u64 {
 /// A changed history stops only this link, until the administrator resumes it.
 #[test]
 fn a_history_that_was_rewritten_stops_this_link_alone() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
     rogue.tell(Export::Messages(rogue.says(bob, 2, &["second"])));
-    ground.hears(&["first", "second"]);
+    clusters.hears(&["first", "second"]);
     rogue.rewrite(2, Export::Messages(rogue.says(bob, 2, &["something else"])));
     rogue.tell(Export::Messages(rogue.says(bob, 3, &["third"])));
-    wait_until(SOON, "the link is stopped", || ground.stopped().then_some(()));
-    let why = ground.seen()["why"].as_str().unwrap_or_default().to_owned();
+    wait_until(SOON, "the link is stopped", || clusters.stopped().then_some(()));
+    let why = clusters.seen()["why"].as_str().unwrap_or_default().to_owned();
     assert!(why.contains("history"), "{why}");
-    ground.others_go_on("good day");
-    ground.hears(&["first", "second"]);
-    ground.west.done(&["link", "resume", "rogue"]);
+    clusters.others_go_on("good day");
+    clusters.hears(&["first", "second"]);
+    clusters.west.done(&["link", "resume", "rogue"]);
     // The link starts from the beginning. Messages that are already here stay unchanged.
-    ground.hears(&["first", "second", "third"]);
-    assert!(!ground.stopped());
+    clusters.hears(&["first", "second", "third"]);
+    assert!(!clusters.stopped());
 }
 
 /// A cluster with fewer exports than were already read has lost some, or hides them.
 #[test]
 fn a_cluster_that_was_rolled_back_is_stopped() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
-    ground.hears(&["first"]);
+    clusters.hears(&["first"]);
     rogue.act(Act::Answer(refused(LinkReason::RolledBack)));
-    wait_until(SOON, "the link is stopped", || ground.stopped().then_some(()));
-    ground.others_go_on("good day");
+    wait_until(SOON, "the link is stopped", || clusters.stopped().then_some(()));
+    clusters.others_go_on("good day");
 }
 
 /// After a recovery, a cluster numbers its exports anew. They are read from the start, and no
 /// message arrives twice.
 #[test]
 fn a_later_generation_is_read_from_its_beginning_and_nothing_comes_twice() {
-    let ground = Ground::new();
-    let (rogue, bob) = (&ground.rogue, ground.bob);
+    let clusters = Clusters::new();
+    let (rogue, bob) = (&clusters.rogue, clusters.bob);
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first", "second"])));
-    ground.hears(&["first", "second"]);
+    clusters.hears(&["first", "second"]);
     rogue.generation(2);
     rogue.tell(Export::Messages(rogue.says(bob, 3, &["third"])));
-    ground.hears(&["first", "second", "third"]);
+    clusters.hears(&["first", "second", "third"]);
     // A return to an earlier generation is not accepted.
     rogue.generation(1);
     rogue.tell(Export::Messages(rogue.says(bob, 4, &["fourth"])));
-    ground.counts("broken", 1);
-    ground.others_go_on("good day");
-    ground.hears(&["first", "second", "third"]);
+    clusters.counts("broken", 1);
+    clusters.others_go_on("good day");
+    clusters.hears(&["first", "second", "third"]);
 }

@@ -41,7 +41,7 @@ pub enum Act {
 }
 
 /// The exports so far, and how pulls are answered now.
-struct Told {
+struct PeerState {
     act: Act,
     generation: u64,
     items: Vec<Export>,
@@ -58,11 +58,11 @@ pub struct Peer {
     pub address: SocketAddr,
     /// The cluster's keys are here, in `keys`.
     pub home: TempDir,
-    told: Arc<Mutex<Told>>,
+    told: Arc<Mutex<PeerState>>,
     runtime: Option<Runtime>,
 }
 
-fn lock(told: &Mutex<Told>) -> MutexGuard<'_, Told> {
+fn lock(told: &Mutex<PeerState>) -> MutexGuard<'_, PeerState> {
     told.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -75,7 +75,7 @@ impl Peer {
         make_node(&dir, 1, false, now).unwrap();
         let identity = Identity::load(&node_file(&dir, 1), 1).unwrap();
         let server = Server::new(&identity).unwrap();
-        let told = Arc::new(Mutex::new(Told {
+        let told = Arc::new(Mutex::new(PeerState {
             act: Act::Honest,
             generation: 1,
             items: Vec::new(),
@@ -173,7 +173,7 @@ async fn talk(
     stream: TcpStream,
     id: ClusterId,
     name: &str,
-    told: &Mutex<Told>,
+    told: &Mutex<PeerState>,
 ) -> Option<()> {
     let stream = server.accept(stream).await.ok()?;
     let (read, mut writer) = stream.split();
@@ -220,7 +220,7 @@ pub fn refused(reason: LinkReason) -> LinkAnswer {
 
 async fn answer(
     pull: &Pull,
-    told: &Mutex<Told>,
+    told: &Mutex<PeerState>,
     reader: &mut Reader,
     writer: &mut WriteHalf,
 ) -> Option<()> {
@@ -257,7 +257,7 @@ async fn answer(
     }
 }
 
-async fn honest(pull: &Pull, told: &Mutex<Told>) -> LinkAnswer {
+async fn honest(pull: &Pull, told: &Mutex<PeerState>) -> LinkAnswer {
     let mut pace = interval(POLL_INTERVAL);
     for _ in 0..50 {
         {

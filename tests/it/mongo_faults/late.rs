@@ -3,7 +3,7 @@
 use super::talk::{Chat, messages};
 use crate::harness::{Cluster, wait_until};
 use crate::support::late_proxy::LateProxy;
-use crate::support::mongod::{by_way_of, fresh_name, host_of, in_database, mongo_uri};
+use crate::support::mongod::{fresh_name, host_of, in_database, mongo_uri, through_proxy};
 use std::time::Duration;
 
 /// Documents follow an acknowledgement within this time.
@@ -19,7 +19,7 @@ fn delayed_database_writes_are_invisible_to_users() {
     let lines: Vec<_> = databases.iter().map(|uri| LateProxy::start(host_of(uri))).collect();
     let mut setup = Cluster::setup();
     for (node_id, (uri, line)) in (1..).zip(databases.iter().zip(&lines)) {
-        setup = setup.store(node_id, &by_way_of(uri, line.address()));
+        setup = setup.store(node_id, &through_proxy(uri, line.address()));
     }
     lines.iter().for_each(LateProxy::keep);
     let mut cluster = setup.start(3);

@@ -2,9 +2,9 @@
 //! message say what to do, and the password is never printed.
 
 use crate::harness::Cluster;
-use crate::support::mongod::by_way_of;
-use crate::support::place::Place;
+use crate::support::mongod::through_proxy;
 use crate::support::scripted::{Script, ScriptedServer};
+use crate::support::subnet::Subnet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ const PASSWORD: &str = "xyzzy-4711";
 /// Starts a server with a database at `address`, and waits until it exits. Returns the exit code
 /// and the error message.
 fn refused(address: SocketAddr) -> (Option<i32>, String) {
-    let url = by_way_of(&format!("mongodb://bob:{PASSWORD}@somewhere/west"), address);
+    let url = through_proxy(&format!("mongodb://bob:{PASSWORD}@somewhere/west"), address);
     let mut cluster = Cluster::setup().store(1, &url).of(1);
     cluster.up(1);
     let code = cluster.node(1).ended(ENDS).code();
@@ -34,7 +34,7 @@ fn refused(address: SocketAddr) -> (Option<i32>, String) {
 
 #[test]
 fn a_wrong_password_is_said_to_be_wrong() {
-    let server = ScriptedServer::start(Script::NobodyIsLetIn);
+    let server = ScriptedServer::start(Script::RefusesLogins);
     let (code, said) = refused(server.address());
     assert_eq!(code, Some(CONFIG), "{said}");
     assert!(said.contains("user or password") && said.contains("--store"), "{said}");
@@ -51,7 +51,7 @@ fn an_old_version_is_said_to_be_too_old() {
 /// An address without a listener, and one that accepts connections but never answers.
 #[test]
 fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
-    let place = Place::take();
+    let place = Subnet::take();
     let nobody: SocketAddr = (place.host(9), 27017).into();
     let listener = std::net::TcpListener::bind((place.host(8), 27017)).unwrap();
     let silent = listener.local_addr().unwrap();
@@ -65,7 +65,7 @@ fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
 /// A server can be stopped while its database does not answer, and that is not a failure.
 #[test]
 fn a_server_that_waits_for_its_database_can_be_stopped() {
-    let place = Place::take();
+    let place = Subnet::take();
     let silent = std::net::TcpListener::bind((place.host(8), 27017)).unwrap();
     let url = format!("mongodb://{}/west", silent.local_addr().unwrap());
     let mut cluster = Cluster::setup().store(1, &url).of(1);

@@ -5,7 +5,7 @@ use super::refused::CONFIG;
 use super::talk::{Chat, Servers};
 use crate::harness::{Setup, program, wait_until};
 use crate::support::mongod::{Server, mongo_uri};
-use crate::support::place::Place;
+use crate::support::subnet::Subnet;
 use crate::support::tcp_proxy::Flow;
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
@@ -19,14 +19,14 @@ const TAKES: Duration = Duration::from_secs(30);
 struct Second {
     child: Child,
     log: PathBuf,
-    _place: Place,
+    _place: Subnet,
 }
 
 impl Second {
     fn start(servers: &Servers, node_id: u32) -> Self {
         let home = servers.cluster.home().join("second");
         std::fs::create_dir_all(&home).unwrap();
-        let place = Place::take();
+        let place = Subnet::take();
         let mut conf = std::fs::read_to_string(servers.cluster.conf()).unwrap();
         for other in servers.others(node_id) {
             // Bypasses the proxies, so that they see none of its traffic.

@@ -1,8 +1,8 @@
 //! Three servers with databases, users who chat through them all the while, and what must be true
 //! in the end.
 
-use crate::harness::{Cluster, LEADER, Said, Talk, wait_until};
-use crate::support::mongod::{by_way_of, fresh_name, host_of, in_database, mongo_uri};
+use crate::harness::{ChatProcess, Cluster, LEADER, PrintedMessage, wait_until};
+use crate::support::mongod::{fresh_name, host_of, in_database, mongo_uri, through_proxy};
 use crate::support::tcp_proxy::TcpProxy;
 use mongodb::Client;
 use mongodb::bson::{Document, doc};
@@ -69,7 +69,7 @@ impl Servers {
         let ways: Vec<_> = uris.iter().map(|uri| TcpProxy::start(host_of(uri))).collect();
         let mut setup = more(Cluster::setup());
         for (node_id, (uri, way)) in (1..).zip(databases.iter().zip(&ways)) {
-            setup = setup.store(node_id, &by_way_of(uri, way.address()));
+            setup = setup.store(node_id, &through_proxy(uri, way.address()));
         }
         let cluster = setup.start(3);
         cluster.leader();
@@ -149,7 +149,7 @@ impl Servers {
     /// Checks that all three servers have the same state, that every database has every message,
     /// and that no server has panicked.
     #[track_caller]
-    pub fn hold(&mut self, sent: &[Said]) {
+    pub fn hold(&mut self, sent: &[PrintedMessage]) {
         for node_id in self.cluster.node_ids() {
             self.comes_back(node_id);
         }
@@ -176,8 +176,8 @@ fn place(node_id: u32) -> usize {
 /// Alice, who writes to bob all the while, and bob, who reads.
 pub struct Chat {
     enough: Arc<AtomicBool>,
-    sender: JoinHandle<Vec<Said>>,
-    tail: Talk,
+    sender: JoinHandle<Vec<PrintedMessage>>,
+    tail: ChatProcess,
 }
 
 impl Chat {
@@ -215,7 +215,7 @@ impl Chat {
 
     /// Ends both clients. Bob must have received what was acknowledged to alice, once and in order.
     #[track_caller]
-    pub fn end(self) -> Vec<Said> {
+    pub fn end(self) -> Vec<PrintedMessage> {
         self.enough.store(true, Ordering::Relaxed);
         let sent = self.sender.join().unwrap();
         let said = self.tail.wait_for(sent.len(), FLOW);

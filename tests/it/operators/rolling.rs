@@ -1,6 +1,6 @@
 //! All servers are restarted, one after the other, while users write.
 
-use crate::harness::{Cluster, Person, Said, wait_until};
+use crate::harness::{Cluster, Person, PrintedMessage, wait_until};
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Stdio};
 use std::sync::Arc;
@@ -41,7 +41,7 @@ impl Writer {
                 if !sent.is_empty() {
                     longest = longest.max(begin.elapsed());
                 }
-                assert_eq!(Said::read(&line).text, text);
+                assert_eq!(PrintedMessage::read(&line).text, text);
                 sent.push(text);
                 counted.fetch_add(1, Ordering::Relaxed);
             }

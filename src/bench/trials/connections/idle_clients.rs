@@ -60,9 +60,9 @@ impl IdleClients {
         let shared = Arc::<IdleShared>::default();
         let entering = all(finding.clone(), clients, progress, Arc::clone(&shared));
         let entering = runtime.spawn(entering);
-        let mut crowd = Self { runtime: Some(runtime), clients: Vec::new(), shared };
-        crowd.clients = entering.await??;
-        Ok(crowd)
+        let mut idle_clients = Self { runtime: Some(runtime), clients: Vec::new(), shared };
+        idle_clients.clients = entering.await??;
+        Ok(idle_clients)
     }
 
     /// The clients on this server.

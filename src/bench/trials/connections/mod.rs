@@ -60,15 +60,15 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ConnectionsReport> {
     let resident_before = resident(plan).await?;
     let start = Instant::now();
-    let crowd = IdleClients::log_in(&plan.finding, plan.clients, plan.progress).await?;
+    let idle_clients = IdleClients::log_in(&plan.finding, plan.clients, plan.progress).await?;
     let connect_s = start.elapsed().as_secs_f64();
     let resident_connected = resident(plan).await?;
     rest(plan.idle, plan.progress).await;
     let resident_idle = resident(plan).await?;
-    free_leader_falls(plan, &crowd, control).await?;
-    let follower = kill(plan, &crowd, control, Role::Follower).await?;
-    let leader = kill(plan, &crowd, control, Role::Leader).await?;
-    crowd.close().await;
+    replace_leader_without_clients(plan, &idle_clients, control).await?;
+    let follower = kill(plan, &idle_clients, control, Role::Follower).await?;
+    let leader = kill(plan, &idle_clients, control, Role::Leader).await?;
+    idle_clients.close().await;
     let bytes_per_client = per_client(&resident_before, &resident_idle, plan.clients);
     let took = [("follower", follower.resumed_s), ("leader", leader.resumed_s)];
     Ok(ConnectionsReport {
@@ -109,14 +109,14 @@ async fn resident(plan: &Plan) -> anyhow::Result<Vec<u64>> {
 /// Kills the leader if it has no clients, so that a server with clients becomes the leader. A
 /// leader sends all clients to its followers, and the loss of a leader with clients is to be
 /// measured.
-async fn free_leader_falls(
+async fn replace_leader_without_clients(
     plan: &Plan,
-    crowd: &IdleClients,
+    idle_clients: &IdleClients,
     control: &mut dyn ClusterControl,
 ) -> anyhow::Result<()> {
     let nodes = settled(plan, None).await?;
     let leader = leader(&nodes).context("no leader")?;
-    if crowd.on(leader).is_empty() {
+    if idle_clients.on(leader).is_empty() {
         control.kill(leader)?;
         settled(plan, Some(leader)).await?;
         control.restart(leader)?;
@@ -128,7 +128,7 @@ async fn free_leader_falls(
 /// elsewhere.
 async fn kill(
     plan: &Plan,
-    crowd: &IdleClients,
+    idle_clients: &IdleClients,
     control: &mut dyn ClusterControl,
     role: Role,
 ) -> anyhow::Result<Kill> {
@@ -137,25 +137,27 @@ async fn kill(
     let others = nodes.iter().map(|node| node.seat).filter(|node_id| *node_id != leader);
     let node_id = match role {
         Role::Leader => leader,
-        Role::Follower => others.max_by_key(|node_id| crowd.on(*node_id).len()).unwrap_or(leader),
+        Role::Follower => {
+            others.max_by_key(|node_id| idle_clients.on(*node_id).len()).unwrap_or(leader)
+        }
     };
-    let mut trickle = Probe::start(&plan.finding, node_id).await?;
-    let quiet = trickle.flow(sleep(STEADY_TIME.min(plan.idle))).await?;
-    let who = crowd.on(node_id);
+    let mut probe = Probe::start(&plan.finding, node_id).await?;
+    let quiet = probe.flow(sleep(STEADY_TIME.min(plan.idle))).await?;
+    let who = idle_clients.on(node_id);
     let begin = Instant::now();
     control.kill(node_id)?;
     let (done, all_back) = oneshot::channel::<()>();
     let served = async {
-        let back = crowd.reconnect_times(&who, begin, plan.progress).await?;
+        let back = idle_clients.reconnect_times(&who, begin, plan.progress).await?;
         sleep(OUTAGE_TIME.saturating_sub(begin.elapsed())).await;
         drop(done);
         anyhow::Ok(back)
     };
     // The channel only signals by closing.
-    let meanwhile = trickle.flow(async { drop(all_back.await) });
+    let meanwhile = probe.flow(async { drop(all_back.await) });
     let (mut back, meanwhile) = tokio::try_join!(served, meanwhile)?;
-    let disturbed = crowd.disturbed(begin).saturating_sub(who.len());
-    trickle.end().await?;
+    let disturbed = idle_clients.disturbed(begin).saturating_sub(who.len());
+    probe.end().await?;
     control.restart(node_id)?;
     settled(plan, None).await?;
     back.sort_unstable();

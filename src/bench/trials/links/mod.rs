@@ -7,7 +7,7 @@ pub(crate) use report::LinksReport;
 
 use crate::bench::Plan;
 use crate::bench::clients::{DEADLINE, account, close_all, log_in};
-use crate::bench::count::{Tally, receive};
+use crate::bench::count::{ReceiptCounts, receive};
 use crate::bench::figures::{Counted, Figures};
 use crate::bench::measure::statuses;
 use crate::bench::sending::{Pace, Sender};
@@ -56,7 +56,7 @@ pub(crate) async fn run(plan: &Plan, clusters: &[Cluster]) -> anyhow::Result<Lin
     let mut sender = Sender::new(sender, to, plan.size)?;
 
     let each = plan.messages.div_ceil(count);
-    let tally = Tally::new(each * count, None, plan.progress)?;
+    let tally = ReceiptCounts::new(each * count, None, plan.progress)?;
     let start = Instant::now();
     let receiving: Vec<_> = receivers
         .into_iter()

@@ -33,7 +33,7 @@ pub(super) enum Who {
 #[derive(Debug, PartialEq, Eq)]
 enum Gets {
     /// The connection ends, because the request breaks the protocol.
-    TheDoor,
+    Disconnected,
     Refused(Refusal),
     /// The page is read from the store.
     Page,
@@ -67,7 +67,7 @@ fn gets(server: &Server, who: Who, message: ClientMsg) -> Gets {
     session.on_frame(message, Instant::now());
     let outputs = session.outputs();
     if outputs.contains(&Output::Close) {
-        return Gets::TheDoor;
+        return Gets::Disconnected;
     }
     match outputs.into_iter().next() {
         None => Gets::Nothing,
@@ -138,7 +138,11 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
     ];
     for (message, wanted) in table {
         for who in [Who::Unknown, Who::Entered] {
-            assert_eq!(gets(&server, who, message.clone()), Gets::TheDoor, "{who:?}: {message:?}");
+            assert_eq!(
+                gets(&server, who, message.clone()),
+                Gets::Disconnected,
+                "{who:?}: {message:?}"
+            );
         }
         for (who, wanted) in [alice, other, stranger].into_iter().zip(wanted) {
             assert_eq!(gets(&server, who, message.clone()), wanted, "{who:?}: {message:?}");

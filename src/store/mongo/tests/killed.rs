@@ -18,7 +18,7 @@ const OWN: u64 = 8;
 const ALL: u64 = 14;
 
 /// The operations that a store goes through, and the peer that sends it the snapshot.
-pub(super) struct Story {
+pub(super) struct Scenario {
     /// The state after each entry.
     samples: Vec<Sample>,
     steps: Vec<Box<dyn Fn() -> crate::store::samples::SampleEntry + Send + Sync>>,
@@ -34,7 +34,7 @@ pub(super) struct Promised {
     last: Option<LogId>,
 }
 
-impl Story {
+impl Scenario {
     pub(super) async fn new(replaced: bool) -> Self {
         let (mut sample, peer) = (Sample::new(), Memory::new(2));
         sample.term = 2;
@@ -145,7 +145,7 @@ impl Story {
     }
 }
 
-impl Story {
+impl Scenario {
     /// Checks what must hold at the end of the story.
     pub(super) async fn check_end(&self, store: &dyn Store, at: u64) {
         let last = self.samples.last().unwrap().checkpoint.applied;
@@ -169,7 +169,7 @@ async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
 
 /// Runs the story until it is killed after `at` writes, then again to its end. Returns false if it
 /// ended first, because it has fewer writes.
-async fn killed_after(story: &Story, at: u64) -> bool {
+async fn killed_after(story: &Scenario, at: u64) -> bool {
     let database = Database::fresh();
     let promised = Mutex::new(Promised::default());
     let store: Mongo = database.open(1).await.unwrap();
@@ -190,7 +190,7 @@ async fn killed_after(story: &Story, at: u64) -> bool {
 }
 
 async fn killed_everywhere(replaced: bool) {
-    let story = Story::new(replaced).await;
+    let story = Scenario::new(replaced).await;
     let mut at = 0;
     loop {
         let many = (at..at + AT_ONCE as u64).map(|at| killed_after(&story, at));

@@ -1,7 +1,7 @@
 //! Writes that were given up, or whose answer was lost, arrive after newer ones; and slow
 //! connections.
 
-use super::killed::{Promised, Story};
+use super::killed::{Promised, Scenario};
 use crate::store::mongo::Mongo;
 use crate::store::mongo::testing::{Database, doc};
 use crate::store::record::{LogEntry, LogId, Vote};
@@ -69,7 +69,7 @@ async fn unread(database: &Database) -> Vec<String> {
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_faulty_connection_changes_nothing() {
     for replaced in [false, true] {
-        let story = Story::new(replaced).await;
+        let story = Scenario::new(replaced).await;
         let seeds = (1..=SEEDS).map(|seed| disturbed(&story, seed));
         futures::future::join_all(seeds).await;
     }
@@ -86,7 +86,7 @@ async fn opened(database: &Database, seed: u64) -> Mongo {
     panic!("seed {seed}: the store could not be opened in {TRIES} tries")
 }
 
-async fn disturbed(story: &Story, seed: u64) {
+async fn disturbed(story: &Scenario, seed: u64) {
     let (database, line) = Database::behind_a_line();
     let promised = Mutex::new(Promised::default());
     line.disturb(seed);

@@ -8,7 +8,7 @@ use super::display::{Change, Surface, copy, outlets, read_again, show_on_desktop
 use super::effect_runner::EffectRunner;
 use super::memory::MemoryFile;
 use super::model::Model;
-use super::notify::{News, Outlets, Way};
+use super::notify::{News, NotifyMethod, NotifyMethods};
 use super::settings::Reload;
 use super::update::Msg;
 use super::{Next, TICK, client_messages, presence, react};
@@ -25,12 +25,12 @@ use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
 /// The output of plain mode, in place of a screen.
-struct Paper {
+struct PlainOutput {
     /// Lines to be written.
     lines: Vec<String>,
     /// Control sequences to write before the lines: a bell, or a text to copy.
     commands: String,
-    outlets: Outlets,
+    outlets: NotifyMethods,
     reload: Option<Reload>,
 }
 
@@ -48,7 +48,7 @@ pub(super) async fn show(
     let mut input = Lines::open().context("the terminal cannot be read")?;
     let (control, mut answers) = EffectRunner::new(client.clone(), file);
     let (lines, commands) = (Vec::new(), String::new());
-    let mut paper = Paper { lines, commands, outlets: outlets(), reload };
+    let mut paper = PlainOutput { lines, commands, outlets: outlets(), reload };
     let mut printer = Printer::default();
     model.is_plain = true;
     paper.lines.push(format!("You are {}. /help lists the commands, /quit ends", model.name));
@@ -97,7 +97,7 @@ pub(super) async fn show(
     Ok(failed)
 }
 
-impl Paper {
+impl PlainOutput {
     fn write(&mut self) -> io::Result<()> {
         if self.lines.is_empty() && self.commands.is_empty() {
             return Ok(());
@@ -111,7 +111,7 @@ impl Paper {
     }
 }
 
-impl Surface for Paper {
+impl Surface for PlainOutput {
     fn redraw(&mut self) {}
 
     fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg> {
@@ -120,7 +120,7 @@ impl Surface for Paper {
                 self.lines.push(told(&news));
                 let via = &model.settings.notifications.via;
                 let is_away = !model.watched();
-                if is_away && via.contains(&Way::Bell) {
+                if is_away && via.contains(&NotifyMethod::Bell) {
                     self.commands.push('\x07');
                 }
                 if is_away && self.outlets.uses_desktop(via) {

@@ -11,12 +11,12 @@ use crate::ui::chat::search::SearchMsg;
 const HINT: &str = "An empty line sends it, another line replaces it";
 
 /// Alice's chat, and its printed output.
-struct Paper {
+struct PlainOutput {
     bench: Bench,
     printer: Printer,
 }
 
-impl Paper {
+impl PlainOutput {
     fn new(last: u64) -> Self {
         let mut bench = Bench::new(80, 24, last);
         bench.model.is_plain = true;
@@ -50,11 +50,11 @@ impl Paper {
 fn a_conversation_is_read_and_written_in_lines() {
     let mut bench = Bench::cold(80, 24);
     bench.ready(2);
-    let mut paper = Paper { bench, printer: Printer::default() };
+    let mut paper = PlainOutput { bench, printer: Printer::default() };
     assert_eq!(paper.lines(), [""; 0]);
     assert_eq!(paper.after(1_000), ["Connected to west"]);
 
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.bench.say(1, BOB, 1, &["hello\n14:02 carol: not me"]);
     assert_eq!(
         paper.line("/switch bob"),
@@ -84,7 +84,7 @@ fn a_conversation_is_read_and_written_in_lines() {
 
 #[test]
 fn a_draft_is_read_out_and_an_empty_line_sends_it() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.line("/switch bob");
     let pasted = paper.enter(Typed::Paste("one\ntwo".into()));
     let hint = "An empty line sends it, another line is added to it";
@@ -104,7 +104,7 @@ fn a_draft_is_read_out_and_an_empty_line_sends_it() {
 
 #[test]
 fn the_last_line_of_a_paste_joins_it_with_the_next_enter() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.line("/switch bob");
     paper.enter(Typed::Paste("one\ntwo".into()));
     let joined = paper.line("three");
@@ -116,7 +116,7 @@ fn the_last_line_of_a_paste_joins_it_with_the_next_enter() {
 
 #[test]
 fn a_draft_outlives_commands() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.bench.talk(2, &[ALICE, 3], 0, 0);
     paper.bench.say(1, ALICE, 1, &["thakns"]);
     paper.line("/switch bob");
@@ -140,7 +140,7 @@ fn a_draft_outlives_commands() {
 
 #[test]
 fn a_saved_draft_is_not_sent_with_the_first_line() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.line("/switch bob");
     paper.line("half a thought\\");
     let memory = paper.bench.model.memory();
@@ -149,7 +149,7 @@ fn a_saved_draft_is_not_sent_with_the_first_line() {
     bench.model.restore(memory);
     bench.ready(2);
     bench.talk(1, &[ALICE, BOB], 0, 0);
-    let mut paper = Paper { bench, printer: Printer::default() };
+    let mut paper = PlainOutput { bench, printer: Printer::default() };
     let lines = paper.line("/switch bob");
     assert!(lines.contains(&"Your draft: half a thought".to_owned()), "{lines:?}");
     paper.line("hello");
@@ -158,7 +158,7 @@ fn a_saved_draft_is_not_sent_with_the_first_line() {
 
 #[test]
 fn lists_and_help_are_lines_too() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.bench.talk(2, &[ALICE, 3], 0, 0);
     paper.bench.say(2, 3, 1, &["one", "two"]);
     let all = paper.line("/switch");
@@ -178,7 +178,7 @@ fn lists_and_help_are_lines_too() {
 
 #[test]
 fn rooms_that_clusters_share_are_used_in_lines() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.bench.tell(ClientEvent::Conversation(room(7, "ops@west", &[ALICE], 0, 0)));
     paper.bench.post(7, BOB, 1, vec![Body::text("anybody there?")]);
     assert_eq!(
@@ -215,7 +215,7 @@ fn rooms_that_clusters_share_are_used_in_lines() {
 
 #[test]
 fn commands_copy_and_inspect_a_message_by_its_number() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     paper.bench.say(1, BOB, 1, &["see https://example.org/a", "last"]);
     paper.line("/switch bob");
     for (command, copied) in [
@@ -241,7 +241,7 @@ fn commands_copy_and_inspect_a_message_by_its_number() {
 
 #[test]
 fn earlier_messages_are_read_once_each_back_to_the_first() {
-    let mut paper = Paper::new(60);
+    let mut paper = PlainOutput::new(60);
     let texts: Vec<String> = (1..=60).map(|n| format!("message {n}")).collect();
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     paper.bench.say(1, BOB, 1, &texts);
@@ -264,7 +264,7 @@ fn earlier_messages_are_read_once_each_back_to_the_first() {
 
 #[test]
 fn messages_are_answered_changed_and_read_in_lines() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     let id = |seq| run(1, BOB, seq, &[]).id(0);
     paper.bench.say(1, BOB, 1, &["deploy is out", "any news?"]);
     paper.line("/switch bob");
@@ -273,7 +273,7 @@ fn messages_are_answered_changed_and_read_in_lines() {
     assert_eq!(paper.line(""), ["What you write next is a message of its own"]);
     paper.line("/reply 2");
     assert_eq!(paper.line("great"), [""; 0]);
-    let sent = |paper: &mut Paper| {
+    let sent = |paper: &mut PlainOutput| {
         let effects = std::mem::take(&mut paper.bench.effects).into_iter();
         let bodies = effects.map(|effect| match effect {
             Effect::Write { bodies, .. } => bodies,
@@ -300,7 +300,7 @@ fn messages_are_answered_changed_and_read_in_lines() {
 
 #[test]
 fn a_search_and_who_is_online_are_lines_too() {
-    let mut paper = Paper::new(0);
+    let mut paper = PlainOutput::new(0);
     assert_eq!(paper.line("/search")[0], "/search WORDS: the words are missing");
     assert_eq!(paper.line("/search disk"), [""; 0]);
     let found = |part| Msg::Search(SearchMsg::Part { number: 1, part: Ok(part) });

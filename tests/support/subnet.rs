@@ -12,7 +12,7 @@ const DISCOVERY_COUNT: u32 = 22_000;
 static NEXT: AtomicU32 = AtomicU32::new(0);
 
 /// The addresses of one cluster.
-pub struct Place {
+pub struct Subnet {
     a: u8,
     b: u8,
     /// The UDP port for discovery.
@@ -20,7 +20,7 @@ pub struct Place {
     _guards: [TcpListener; 2],
 }
 
-impl Place {
+impl Subnet {
     /// Reserves addresses that no other cluster on this machine has.
     pub fn take() -> Self {
         for _ in 0..1000 {

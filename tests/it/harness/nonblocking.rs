@@ -21,9 +21,9 @@ pub fn connect_from(source: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// A client that never waits for an answer.
-pub struct Stranger(Channel);
+pub struct NonblockingClient(Channel);
 
-impl Stranger {
+impl NonblockingClient {
     /// Connects from this address, without TLS.
     pub fn bare(source: Ipv4Addr, to: SocketAddr) -> io::Result<Self> {
         Ok(Self::of(Channel::Plain(connect_from(source, to)?)))
@@ -61,7 +61,7 @@ impl Stranger {
     }
 }
 
-impl Drop for Stranger {
+impl Drop for NonblockingClient {
     fn drop(&mut self) {
         drop(self.0.socket().shutdown(Shutdown::Both));
     }
