@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has had no leader for a minute: writes wait"
-          action: "rustchat dash, rustchat events: who campaigned, and who refused why"
+          action: "rustchat dash, rustchat events: see who campaigned, and why votes were refused"
 
       - alert: RustchatNoQuorum
         expr: >
@@ -27,7 +27,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }}: fewer voters are up than a majority"
-          action: "start the missing servers; if they are lost for good: docs/backup.md, recover plan"
+          action: "start the missing servers; if they are lost permanently: docs/backup.md, recover plan"
 
       - alert: RustchatNoSpareServer
         expr: >
@@ -54,16 +54,16 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: one sync of a hundred takes over a tenth of an election timeout"
-          action: "rustchat leader transfer off it; check its disk"
+          summary: "{{ $labels.instance }}: 1% of syncs take more than a tenth of an election timeout"
+          action: "move the leadership away with rustchat leader transfer; check its disk"
 
       - alert: RustchatSyncStuck
         expr: rustchat_storage_fsync_pending_seconds > 1
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }}: a sync does not come back"
-          action: "its disk stalls: stop the server, the others go on"
+          summary: "{{ $labels.instance }}: a sync does not return"
+          action: "its disk stalls: stop the server; the others continue"
 
       - alert: RustchatLagging
         expr: >
@@ -72,8 +72,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} lacks more than 1,000 entries"
-          action: "it catches up, or is too slow: rustchat dash"
+          summary: "{{ $labels.instance }} is more than 1,000 entries behind"
+          action: "rustchat dash shows whether it is catching up"
 
       - alert: RustchatClockSkew
         expr: abs(rustchat_clock_seconds - timestamp(rustchat_clock_seconds)) > 5
@@ -81,7 +81,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the clock of {{ $labels.instance }} is off"
-          action: "set it: message times follow the clocks of a majority"
+          action: "set the clock: message times follow the clocks of a majority"
 
       - alert: RustchatDiskLow
         expr: >
@@ -98,8 +98,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "the certificate of {{ $labels.instance }} ends within 30 days"
-          action: "rustchat keys node ID --renew, and copy the file to the server; it loads it by itself"
+          summary: "the certificate of {{ $labels.instance }} expires within 30 days"
+          action: "rustchat keys node ID --renew, and copy the file to the server; no restart is needed"
 
       - alert: RustchatStorageDown
         expr: rustchat_storage_up == 0
@@ -107,7 +107,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the database of {{ $labels.instance }} does not answer"
-          action: "bring the database back; the server goes on by itself"
+          action: "bring the database back; the server then resumes by itself"
 
       - alert: RustchatForgottenDrain
         expr: rustchat_draining == 1
@@ -122,14 +122,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }} takes nothing from the cluster {{ $labels.cluster }}"
-          action: "rustchat link list says why; what is written there waits"
+          summary: "{{ $labels.job }} receives nothing from the cluster {{ $labels.cluster }}"
+          action: "rustchat link list says why; messages are queued meanwhile"
 
       - alert: RustchatLinkStopped
         expr: max by (job, cluster) (rustchat_link_stopped) == 1
         labels: { severity: critical }
         annotations:
-          summary: "the cluster {{ $labels.cluster }} told {{ $labels.job }} another history than before"
+          summary: "the cluster {{ $labels.cluster }} sent {{ $labels.job }} a different history than before"
           action: "ask its administrator whether it was restored; then rustchat link resume"
 
       - alert: RustchatLinkQueue
@@ -137,14 +137,14 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "the cluster {{ $labels.cluster }} does not take what {{ $labels.job }} has for it"
+          summary: "the cluster {{ $labels.cluster }} does not fetch the messages of {{ $labels.job }}"
           action: "ask its administrator: it is down, cannot reach this one, or is too slow"
 
       - alert: RustchatLinkTurnedDown
         expr: max by (job, cluster) (increase(rustchat_link_turned_down_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "the cluster {{ $labels.cluster }} sent {{ $labels.job }} what breaks a rule"
+          summary: "the cluster {{ $labels.cluster }} sent {{ $labels.job }} invalid data"
           action: "rustchat link list; ask its administrator, or rustchat link distrust"
 
       - alert: RustchatBackupOld
@@ -186,14 +186,14 @@ groups:
         expr: rustchat_state_diverged == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has other data than the other servers"
-          action: "rustchat verify says in what; drain it, then replace its data"
+          summary: "{{ $labels.instance }} has diverged from the other servers"
+          action: "rustchat verify shows what differs; drain it, then replace its data"
 
       - alert: RustchatEntryQuarantined
         expr: increase(rustchat_raft_poison_entries_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has left out a command that no server can apply"
+          summary: "{{ $labels.instance }} has skipped a command that no server can apply"
           action: "rustchat events names the entry; report the bug"
 
       - alert: RustchatPoisonEntry
@@ -270,4 +270,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "no running server of {{ $labels.job }} has capacity for the history"
-          action: "set capacity above 0 on the servers that shall hold it"
+          action: "set capacity above 0 on the servers that should hold it"

@@ -1,4 +1,4 @@
-# Each alert: quiet while all is well, and raised when it should be. Run it with
+# Checks that each alert fires when it should, and only then. Run it with
 #   promtool test rules assets/prometheus/rustchat.test.yml
 rule_files:
 - rustchat.rules.yml
@@ -38,7 +38,7 @@ tests:
         severity: critical
       exp_annotations:
         summary: 'rustchat has had no leader for a minute: writes wait'
-        action: 'rustchat dash, rustchat events: who campaigned, and who refused why'
+        action: 'rustchat dash, rustchat events: see who campaigned, and why votes were refused'
 - interval: 30s
   input_series:
   - series: rustchat_raft_quorum_voters{job="rustchat",instance="n1",state="live"}
@@ -58,7 +58,7 @@ tests:
         severity: critical
       exp_annotations:
         summary: 'rustchat: fewer voters are up than a majority'
-        action: 'start the missing servers; if they are lost for good: docs/backup.md, recover plan'
+        action: 'start the missing servers; if they are lost permanently: docs/backup.md, recover plan'
 - interval: 30s
   input_series:
   - series: rustchat_raft_quorum_voters{job="rustchat",instance="n1",state="live"}
@@ -114,8 +114,8 @@ tests:
         instance: n1
         severity: warning
       exp_annotations:
-        summary: 'n1: one sync of a hundred takes over a tenth of an election timeout'
-        action: rustchat leader transfer off it; check its disk
+        summary: 'n1: 1% of syncs take more than a tenth of an election timeout'
+        action: move the leadership away with rustchat leader transfer; check its disk
 - interval: 30s
   input_series:
   - series: rustchat_storage_fsync_pending_seconds{job="rustchat",instance="n1"}
@@ -131,8 +131,8 @@ tests:
         instance: n1
         severity: critical
       exp_annotations:
-        summary: 'n1: a sync does not come back'
-        action: 'its disk stalls: stop the server, the others go on'
+        summary: 'n1: a sync does not return'
+        action: 'its disk stalls: stop the server; the others continue'
 - interval: 30s
   input_series:
   - series: rustchat_raft_commit_index{job="rustchat",instance="n1"}
@@ -152,8 +152,8 @@ tests:
         instance: n2
         severity: warning
       exp_annotations:
-        summary: n2 lacks more than 1,000 entries
-        action: 'it catches up, or is too slow: rustchat dash'
+        summary: n2 is more than 1,000 entries behind
+        action: 'rustchat dash shows whether it is catching up'
 - interval: 30s
   input_series:
   - series: rustchat_clock_seconds{job="rustchat",instance="n1"}
@@ -170,7 +170,7 @@ tests:
         severity: warning
       exp_annotations:
         summary: the clock of n1 is off
-        action: 'set it: message times follow the clocks of a majority'
+        action: 'set the clock: message times follow the clocks of a majority'
 - interval: 30s
   input_series:
   - series: rustchat_storage_disk_free_bytes{job="rustchat",instance="n1"}
@@ -205,8 +205,8 @@ tests:
         instance: n1
         severity: warning
       exp_annotations:
-        summary: the certificate of n1 ends within 30 days
-        action: rustchat keys node ID --renew, and copy the file to the server; it loads it by itself
+        summary: the certificate of n1 expires within 30 days
+        action: rustchat keys node ID --renew, and copy the file to the server; no restart is needed
 - interval: 30s
   input_series:
   - series: rustchat_storage_up{job="rustchat",instance="n1",kind="mongodb"}
@@ -224,7 +224,7 @@ tests:
         severity: critical
       exp_annotations:
         summary: the database of n1 does not answer
-        action: bring the database back; the server goes on by itself
+        action: bring the database back; the server then resumes by itself
 - interval: 30s
   input_series:
   - series: rustchat_draining{job="rustchat",instance="n1"}
@@ -261,8 +261,8 @@ tests:
         cluster: east
         severity: warning
       exp_annotations:
-        summary: rustchat takes nothing from the cluster east
-        action: rustchat link list says why; what is written there waits
+        summary: rustchat receives nothing from the cluster east
+        action: rustchat link list says why; messages are queued meanwhile
 - interval: 30s
   input_series:
   - series: rustchat_link_stopped{job="rustchat",instance="n1",cluster="east"}
@@ -278,7 +278,7 @@ tests:
         cluster: east
         severity: critical
       exp_annotations:
-        summary: the cluster east told rustchat another history than before
+        summary: the cluster east sent rustchat a different history than before
         action: ask its administrator whether it was restored; then rustchat link resume
 - interval: 30s
   input_series:
@@ -297,7 +297,7 @@ tests:
         cluster: east
         severity: warning
       exp_annotations:
-        summary: the cluster east does not take what rustchat has for it
+        summary: the cluster east does not fetch the messages of rustchat
         action: 'ask its administrator: it is down, cannot reach this one, or is too slow'
 - interval: 30s
   input_series:
@@ -314,7 +314,7 @@ tests:
         cluster: east
         severity: warning
       exp_annotations:
-        summary: the cluster east sent rustchat what breaks a rule
+        summary: the cluster east sent rustchat invalid data
         action: rustchat link list; ask its administrator, or rustchat link distrust
 - interval: 1m
   input_series:
@@ -400,8 +400,8 @@ tests:
         instance: n1
         severity: critical
       exp_annotations:
-        summary: n1 has other data than the other servers
-        action: rustchat verify says in what; drain it, then replace its data
+        summary: n1 has diverged from the other servers
+        action: rustchat verify shows what differs; drain it, then replace its data
 - interval: 30s
   input_series:
   - series: rustchat_raft_poison_entry{job="rustchat",instance="n1"}
@@ -563,7 +563,7 @@ tests:
         severity: warning
       exp_annotations:
         summary: no running server of rustchat has capacity for the history
-        action: set capacity above 0 on the servers that shall hold it
+        action: set capacity above 0 on the servers that should hold it
 - interval: 1m
   input_series:
   - series: rustchat_raft_poison_entries_total{job="rustchat",instance="n1"}
@@ -576,5 +576,5 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, job: rustchat, instance: n1}
       exp_annotations:
-        summary: n1 has left out a command that no server can apply
+        summary: n1 has skipped a command that no server can apply
         action: rustchat events names the entry; report the bug

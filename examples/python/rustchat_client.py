@@ -32,7 +32,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 VERSION = 1
 CHAT = 1
-KNOWS_ROOMS = 2  # a feature of the Hello: without it, the server tells nothing of rooms
+KNOWS_ROOMS = 2  # a feature bit of the Hello; without it, the server sends no rooms
 TEXT, NOTE = 1, 2  # kinds of bodies
 MEMBER, OWNER = 2, 4  # roles in a room; a moderator is 3
 QUESTION_BYTES = 512
@@ -44,7 +44,7 @@ SILENT_FOR = 45
 
 
 def load_messages(path):
-    """The message classes of the descriptor set that the build wrote."""
+    """The message classes of the descriptor set from `rustchat proto`."""
     files = descriptor_pb2.FileDescriptorSet()
     with open(path, "rb") as f:
         files.ParseFromString(f.read())
@@ -61,7 +61,7 @@ def load_messages(path):
 
 
 def discover(pb, port, addresses, seconds=5.0):
-    """Asks over UDP who leads; the leader alone answers."""
+    """Finds the leader over UDP. Only the leader answers."""
     sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
     sock.settimeout(0.3)
@@ -87,7 +87,7 @@ def discover(pb, port, addresses, seconds=5.0):
 
 
 def trust_in(args):
-    """TLS 1.3 with servers of this cluster alone; None where there is none at all."""
+    """A TLS 1.3 context that accepts only this cluster's servers; None without TLS."""
     if args.insecure_plain:
         return None
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -97,7 +97,7 @@ def trust_in(args):
 
 
 def load_state(path):
-    """The device of an earlier run and its token; else a new one without."""
+    """The device ID and token of an earlier run, or a new ID without a token."""
     if path and os.path.exists(path):
         with open(path, encoding="utf-8") as f:
             kept = json.load(f)
@@ -106,7 +106,7 @@ def load_state(path):
 
 
 def save_state(path, device, token):
-    """Keeps both for the next run, for this user's eyes alone: who has the token is the user."""
+    """Stores the device ID and token in a private file: the token replaces the password."""
     if not path:
         return
     new = path + ".new"
@@ -205,7 +205,7 @@ class Chat:
             save_state(args.state, self.device, answer.token)
 
     def _until(self, wanted):
-        """The next frame of one kind; what is pushed meanwhile is kept."""
+        """The next frame of one kind; pushes that arrive first are queued."""
         while True:
             kind, frame = self.conn.receive()
             if kind == "refused":
@@ -342,7 +342,7 @@ def main():
     password = None
     if args.password_file:
         with open(args.password_file, encoding="utf-8-sig") as f:
-            # One form for all encodings of its letters, as every client of rustchat has it.
+            # Every rustchat client normalizes passwords to NFC.
             password = unicodedata.normalize("NFC", f.readline().rstrip("\r\n"))
     if args.server:
         host, port = args.server.rsplit(":", 1)

@@ -1,4 +1,4 @@
-//! Accounts: registration, refused logins, and devices that need no password again.
+//! Accounts: registration, refused logins, and logins with a stored device token.
 
 use crate::harness::{
     Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, texts,
@@ -16,11 +16,11 @@ over_every_store! {
     a_wrong_password_and_an_unknown_name_get_one_answer,
     a_device_needs_its_password_once,
     accounts_outlive_their_leader,
-    a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again,
+    a_revoked_device_is_disconnected_and_needs_the_password_again,
     logout_leaves_nothing_behind,
     another_password_logs_the_other_devices_out,
-    a_login_that_was_overheard_is_worth_nothing,
-    new_users_come_by_invitation_where_an_operator_says_so,
+    a_recorded_login_cannot_be_replayed,
+    registration_can_require_an_invitation,
 }
 
 const AUTH: Option<i32> = Some(77);
@@ -98,7 +98,7 @@ fn await_revocation(raw: &mut Raw) {
     assert!(raw.try_receive().is_err(), "nothing follows");
 }
 
-fn a_device_that_is_revoked_is_out_at_once_and_needs_the_password_again(stores: Stores) {
+fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores) {
     let cluster = stores.start(3);
     let leader = cluster.leader().node_id;
     let alice = cluster.person("alice");
@@ -192,7 +192,7 @@ fn another_password_logs_the_other_devices_out(stores: Stores) {
 }
 
 #[test]
-fn a_password_is_the_same_in_every_file_that_has_its_letters() {
+fn a_password_file_works_in_any_encoding() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let units = "\u{feff}caf\u{e9} 🔑\r\n".encode_utf16().flat_map(u16::to_le_bytes);
@@ -256,7 +256,7 @@ fn a_person_is_asked_for_the_password_once() {
 }
 
 /// An attacker replays everything that a device sent when it logged in.
-fn a_login_that_was_overheard_is_worth_nothing(stores: Stores) {
+fn a_recorded_login_cannot_be_replayed(stores: Stores) {
     let cluster = stores.start(1);
     let leader = cluster.leader().node_id;
     let (key, device) = (DeviceKey::generate().unwrap(), DeviceId([4; 16]));
@@ -282,7 +282,7 @@ fn a_login_that_was_overheard_is_worth_nothing(stores: Stores) {
     again.resume(vec![]);
 }
 
-fn new_users_come_by_invitation_where_an_operator_says_so(stores: Stores) {
+fn registration_can_require_an_invitation(stores: Stores) {
     let cluster = stores.start(3);
     cluster.leader();
     cluster.person("alice").register();

@@ -1,5 +1,5 @@
-//! Project rules that the compiler does not check: which modules may use which, what stays pure,
-//! how long functions may be, and what is never written.
+//! Project rules that the compiler does not check: dependencies between modules, the purity of
+//! `chat`, the length of functions, and no sleeping or skipped tests.
 
 use clap::CommandFactory;
 use rustchat::cli::args::Cli;
@@ -342,7 +342,7 @@ fn nothing_is_left_open_and_no_test_sleeps_or_is_skipped() {
 
 /// Every `rustchat …` in a shell block of the README and the manual must parse.
 #[test]
-fn the_documents_speak_of_commands_that_exist() {
+fn commands_in_the_documents_parse() {
     let pages = files("docs", &|name| name.ends_with(".md")).into_iter().map(|page| page.name);
     let mut seen = 0;
     let mut broken = Vec::new();

@@ -11,9 +11,9 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 
 over_every_store!(
-    a_backup_becomes_a_cluster_that_old_clients_find_their_way_in,
+    old_clients_resume_on_a_restored_cluster,
     a_stopped_server_is_backed_up_and_nothing_is_overwritten,
-    a_running_cluster_is_backed_up_while_it_goes_on,
+    a_running_cluster_is_backed_up,
 );
 
 /// Exit code: refused by a safety check.
@@ -112,7 +112,7 @@ fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     assert_eq!(bob.tail().wait_for(300, SOON).len(), 300);
 }
 
-fn a_running_cluster_is_backed_up_while_it_goes_on(stores: Stores) {
+fn a_running_cluster_is_backed_up(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -249,7 +249,7 @@ fn bytes(dir: &Path) -> u64 {
     entries.map(size).sum()
 }
 
-fn a_backup_becomes_a_cluster_that_old_clients_find_their_way_in(stores: Stores) {
+fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

@@ -89,7 +89,7 @@ fn a_variable_is_no_argument_and_an_empty_one_is_not_set() {
 }
 
 #[test]
-fn help_and_version_are_no_mistakes() {
+fn help_and_version_exit_with_zero() {
     for words in [&["--help"][..], &["serve", "--help"], &["--version"], &["chat", "-h"]] {
         let (code, out, err) = run(words);
         assert_eq!((code, err.as_str()), (0, ""), "{words:?}");
@@ -100,7 +100,7 @@ fn help_and_version_are_no_mistakes() {
 }
 
 #[test]
-fn status_says_how_bad_it_is() {
+fn the_exit_code_of_status_gives_the_severity() {
     let mut cluster = Cluster::of(3);
     let status = |cluster: &Cluster| {
         let mut command = cluster.program();
@@ -122,7 +122,7 @@ fn status_says_how_bad_it_is() {
 }
 
 #[test]
-fn a_server_ends_in_order_on_sigterm() {
+fn a_server_stops_cleanly_on_sigterm() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
     cluster.signal(leader, "TERM");

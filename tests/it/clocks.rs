@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 const HOUR: i64 = 3600;
 const DAY: i64 = 24 * HOUR;
-/// A jump that lasts is accepted long before this.
+/// Deadline for the cluster to accept a permanent jump of the clock.
 const HEALS: Duration = Duration::from_secs(40);
 
 /// Servers whose clocks are set by a file. Returns the cluster, the file, and its temporary
@@ -45,7 +45,7 @@ fn has_reason(cluster: &Cluster, reason: &str) -> bool {
 }
 
 #[test]
-fn one_start_with_a_clock_ahead_spoils_no_later_time() {
+fn one_start_with_a_clock_ahead_affects_no_later_time() {
     let (mut cluster, clock, _dir) = cluster(1);
     std::fs::write(&clock, (300 * DAY).to_string()).unwrap();
     cluster.up(1);
@@ -63,7 +63,7 @@ fn one_start_with_a_clock_ahead_spoils_no_later_time() {
 }
 
 #[test]
-fn a_jump_that_lasts_counts_after_some_seconds() {
+fn a_permanent_jump_is_accepted_after_some_seconds() {
     let (mut cluster, clock, _dir) = cluster(1);
     cluster.up(1);
     cluster.leader();

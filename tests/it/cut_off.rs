@@ -1,4 +1,4 @@
-//! A server that has lost the other servers, but not its clients. The clients move to the majority,
+//! A server is cut off from its peers, but not from its clients. The clients move to the majority,
 //! even if they only listen. Without a majority anywhere, they stay and can read.
 
 use crate::harness::{Cluster, Path, wait_until, watch};
@@ -74,7 +74,7 @@ fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
 /// The last server is not drained. If it fails, a drained one serves the clients, and sends them
 /// away when it is drained again.
 #[test]
-fn a_server_that_took_clients_while_drained_lets_them_go_the_next_time() {
+fn a_second_drain_moves_the_clients_of_a_drained_server() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
     let bob = cluster.person("bob");

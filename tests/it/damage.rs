@@ -11,9 +11,9 @@ use std::time::Duration;
 /// Exit code: damaged data (`EX_DATAERR`).
 const DAMAGED: i32 = 65;
 /// Exit code: data of another server or cluster (`EX_CONFIG`).
-const NOT_OURS: i32 = 78;
+const FOREIGN_DATA: i32 = 78;
 /// Time for a server to detect that it must not run.
-const FIND_OUT: Duration = Duration::from_secs(10);
+const DETECTION: Duration = Duration::from_secs(10);
 
 /// The newest file of a server's log.
 fn newest_chunk(data: &Path) -> PathBuf {
@@ -60,15 +60,15 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
         let leader = cluster.leader().node_id;
         let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
         cluster.same_state();
-        // The guard is written within 100 ms of the log going quiet; a clean stop waits for it.
+        // The guard file is written within 100 ms of the last append; a clean stop waits for it.
         cluster.signal(victim, "TERM");
-        assert!(cluster.node(victim).ended(FIND_OUT).success(), "{what}: a clean stop");
+        assert!(cluster.node(victim).ended(DETECTION).success(), "{what}: a clean stop");
         let data = cluster.node(victim).data.clone();
         damage(&newest_chunk(&data));
 
         let votes = cluster.paths().votes_of(victim);
         cluster.up(victim);
-        let status = cluster.node(victim).ended(FIND_OUT);
+        let status = cluster.node(victim).ended(DETECTION);
         let log = cluster.node(victim).wrote("log");
         assert_eq!(status.code(), Some(DAMAGED), "{what}: {log}");
         assert!(log.contains("--rejoin"), "{what}: the way out is named: {log}");
@@ -122,10 +122,10 @@ const WAYS: [Damage; 6] = [
 ];
 
 /// Damages each file of a data directory in one of these ways. The server either has everything, or
-/// exits and names the way to recover. It makes the files that it uses private to their owner,
+/// exits and explains how to recover. It makes the files that it uses private to their owner,
 /// whatever their mode was.
 #[test]
-fn with_any_damage_a_server_has_everything_or_names_the_way_back() {
+fn with_any_damage_a_server_has_everything_or_explains_recovery() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -133,7 +133,7 @@ fn with_any_damage_a_server_has_everything_or_names_the_way_back() {
     let lines: Vec<_> = (0..100).map(|n| format!("line {n} {}", "x".repeat(500))).collect();
     alice.send("bob", &lines.iter().map(String::as_str).collect::<Vec<_>>());
     cluster.signal(1, "TERM");
-    assert!(cluster.node(1).ended(FIND_OUT).success());
+    assert!(cluster.node(1).ended(DETECTION).success());
     let (data, kept) = (cluster.node(1).data.clone(), cluster.home().join("kept"));
     copy(&data, &kept);
     let opened = Command::new("chmod").args(["-R", "a+rX"]).arg(&kept).status().unwrap();
@@ -150,14 +150,14 @@ fn with_any_damage_a_server_has_everything_or_names_the_way_back() {
         let (what, before) =
             (format!("{way}: {}", path.display()), cluster.node(1).wrote("log").len());
         cluster.up(1);
-        let serves = wait_until(2 * FIND_OUT, &what, || {
+        let serves = wait_until(2 * DETECTION, &what, || {
             let runs = cluster.node(1).runs();
             if runs { cluster.agreed().map(|_| true) } else { Some(false) }
         });
         if serves {
             cluster.signal(1, "TERM");
         }
-        let status = cluster.node(1).ended(FIND_OUT);
+        let status = cluster.node(1).ended(DETECTION);
         let log = cluster.node(1).wrote("log")[before..].to_owned();
         if !serves {
             refused += 1;
@@ -192,7 +192,7 @@ fn an_emptied_directory_is_refused_and_rejoins() {
     std::fs::remove_dir_all(&data).unwrap();
     let votes = cluster.paths().votes_of(victim);
     cluster.up(victim);
-    let status = cluster.node(victim).ended(FIND_OUT);
+    let status = cluster.node(victim).ended(DETECTION);
     let log = cluster.node(victim).wrote("log");
     assert_eq!(status.code(), Some(DAMAGED), "{log}");
     assert!(log.contains("--rejoin"), "{log}");
@@ -220,7 +220,7 @@ impl Drop for Ended {
 fn a_foreign_or_locked_directory_is_refused() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
-    wait_until(FIND_OUT, "the first server knows its cluster", || {
+    wait_until(DETECTION, "the first server knows its cluster", || {
         cluster.node(1).wrote("log").contains("the cluster is founded").then_some(())
     });
     cluster.same_state();
@@ -232,20 +232,20 @@ fn a_foreign_or_locked_directory_is_refused() {
         let log = home.join("refused.log");
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(File::create(&log).unwrap());
         let mut child = Ended(command.spawn().unwrap());
-        let status = wait_until(FIND_OUT, "it refuses to run", || child.0.try_wait().unwrap());
+        let status = wait_until(DETECTION, "it refuses to run", || child.0.try_wait().unwrap());
         (status.code(), std::fs::read_to_string(&log).unwrap())
     };
     let (code, why) = serve("1", &data, &cluster.conf());
-    assert_eq!(code, Some(NOT_OURS), "in use: {why}");
+    assert_eq!(code, Some(FOREIGN_DATA), "in use: {why}");
     cluster.kill(1);
     cluster.kill(2);
     let (code, why) = serve("2", &data, &cluster.conf());
-    assert_eq!(code, Some(NOT_OURS), "of another server: {why}");
+    assert_eq!(code, Some(FOREIGN_DATA), "of another server: {why}");
     let text = std::fs::read_to_string(cluster.conf()).unwrap();
     let other = home.join("other.conf");
     std::fs::write(&other, format!("cluster_id = \"{}\"\n{text}", "ab".repeat(16))).unwrap();
     let (code, why) = serve("1", &data, &other);
-    assert_eq!(code, Some(NOT_OURS), "of another cluster: {why}");
+    assert_eq!(code, Some(FOREIGN_DATA), "of another cluster: {why}");
 }
 
 #[test]

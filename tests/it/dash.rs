@@ -32,7 +32,7 @@ fn role(screen: &str, node_id: u32) -> Option<String> {
     let mut found = rows.filter_map(|row| {
         let mut cells = row.split_whitespace();
         let role = cells.next().filter(|cell| *cell == name).and_then(|_| cells.next());
-        // Lines about problems begin with a node's name, too.
+        // Lines about problems begin with a server's label, too.
         role.filter(|role| role.starts_with(char::is_uppercase))
     });
     found.next().map(str::to_owned)
@@ -140,7 +140,7 @@ fn the_terminal_is_restored_and_small_sizes_work() {
 }
 
 #[test]
-fn one_plain_frame_in_a_pipe_ends_as_status_does() {
+fn a_pipe_gets_one_plain_frame_and_the_exit_code_of_status() {
     let mut cluster = Cluster::of(3);
     let conf = cluster.conf();
     let conf = conf.to_str().unwrap().to_owned();
@@ -166,7 +166,7 @@ fn one_plain_frame_in_a_pipe_ends_as_status_does() {
 }
 
 #[test]
-fn a_recording_shows_it_all_again() {
+fn a_recording_can_be_replayed() {
     let mut cluster = Cluster::start(3);
     let old = cluster.healthy();
     let screen = dash(&cluster, &["--record", "tape.ndjson"]);

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 over_every_store! {
-    a_deleted_text_is_nowhere_though_servers_die,
+    a_deleted_text_leaves_no_copy_although_servers_die,
 }
 
 const SOON: Duration = Duration::from_secs(20);
@@ -17,7 +17,7 @@ const SOON: Duration = Duration::from_secs(20);
 const SECRET: &str = "secret";
 
 /// Sends with one of the options that name a message, and returns what is printed. The servers of a
-/// new cluster accept that once they know each other, and linked clusters once they have met.
+/// new cluster accept that once the format is raised, and linked clusters after their hello.
 #[track_caller]
 pub(crate) fn change(person: &Person, to: &str, options: &[&str], lines: &[&str]) -> Value {
     let words = [&["--send", to, "--json"], options].concat();
@@ -45,7 +45,7 @@ fn has_no_secret(cluster: &mut Cluster) {
     }
 }
 
-fn a_deleted_text_is_nowhere_though_servers_die(stores: Stores) {
+fn a_deleted_text_leaves_no_copy_although_servers_die(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

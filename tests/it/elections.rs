@@ -1,5 +1,5 @@
-//! Who leads, and above all when nobody may. Fewer servers than a majority of the configured ones
-//! never hold an election, whether they are new or were all stopped.
+//! Leader elections. A minority of the configured servers never holds one, whether the cluster is
+//! new or was restarted.
 
 use crate::harness::{Cluster, LEADER, Path, Stores, over_every_store, wait_until, watch};
 use rustchat::wire::peer::MessageKind;

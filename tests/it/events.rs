@@ -29,7 +29,7 @@ fn events(cluster: &Cluster, more: &[&str]) -> (Option<i32>, Vec<Value>) {
 }
 
 #[test]
-fn the_survivors_tell_the_whole_election() {
+fn the_surviving_servers_report_the_whole_election() {
     let mut cluster = Cluster::start(3);
     let old = cluster.leader();
     let before = wait_until(LEADER, "every server answers", || {

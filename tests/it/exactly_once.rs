@@ -11,7 +11,7 @@ over_every_store! {
     a_resend_after_the_leader_died_with_its_answer_stands_once,
     a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected,
     messages_sent_while_leaders_die_arrive_once_and_in_order,
-    the_newer_of_two_connections_speaks_for_the_device_wherever_they_are,
+    the_newer_connection_of_a_device_replaces_the_older_on_any_server,
 }
 
 /// The leader commits and dies before it can answer. The sender cannot know this, and sends the
@@ -135,9 +135,9 @@ fn history(raw: &mut Raw, conversation: rustchat::chat::ids::ConversationId) -> 
     bodies.map(|body| String::from_utf8(body.data.to_vec()).unwrap()).collect()
 }
 
-/// One device is connected to two servers. The older connection is told to go, and what it still
+/// One device is connected to two servers. The older connection gets `GoAway`, and what it still
 /// sends is not stored. Messages without a known outcome are sent again, and stored once.
-fn the_newer_of_two_connections_speaks_for_the_device_wherever_they_are(stores: Stores) {
+fn the_newer_connection_of_a_device_replaces_the_older_on_any_server(stores: Stores) {
     let cluster = stores.start(3);
     let leader = cluster.leader().node_id;
     let others: Vec<u32> =

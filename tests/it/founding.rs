@@ -1,4 +1,4 @@
-//! A cluster is founded once. Lost data are no reason to found another one.
+//! A cluster is created once. Servers that have lost their data do not create another one.
 
 use crate::harness::{Cluster, LEADER, program, signal, texts, wait_until};
 use rustchat::tls;
@@ -127,7 +127,7 @@ impl Drop for One {
 }
 
 #[test]
-fn a_renamed_cluster_does_not_begin_anew() {
+fn a_renamed_cluster_is_not_created_again() {
     let mut one = One::new("team");
     one.start(&[]);
     let id = one.id();
@@ -148,7 +148,7 @@ fn away(dir: &Path) -> PathBuf {
 }
 
 #[test]
-fn a_cluster_of_one_waits_for_its_data_and_begins_anew_only_when_told() {
+fn a_cluster_of_one_waits_for_its_data_and_starts_empty_only_when_told() {
     let mut one = One::new("team");
     one.start(&[]);
     let id = one.id();

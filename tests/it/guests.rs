@@ -129,7 +129,7 @@ fn quit(mut terminal: Terminal) {
 }
 
 #[test]
-fn while_home_is_away_what_is_written_waits_and_the_screen_says_so() {
+fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
     let (west, mut east) = linked(1, 1);
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
@@ -189,7 +189,7 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
 }
 
 #[test]
-fn a_guest_comes_home_to_another_server_when_the_one_there_dies() {
+fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
     let (west, mut east) = linked(1, 3);
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
@@ -224,7 +224,7 @@ fn a_script_waits_for_home_and_says_why() {
 }
 
 #[test]
-fn a_device_that_is_revoked_at_home_is_out_where_it_is_a_guest() {
+fn a_revoked_device_is_disconnected_as_a_guest_too() {
     let (west, east) = linked(1, 1);
     let bob = east.person("bob");
     bob.register();
@@ -287,7 +287,7 @@ fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     }
     assert!(finds(&all, &seen.certificate.device.0), "it sees which device it is, and no more");
 
-    // Replays everything that bob sent: for east, it is noise.
+    // Replays everything that bob sent: east cannot decrypt it.
     let user = seen.certificate.user;
     rogue.says_itself(user, &seen.there);
     // Another login over such a relay is refused, even with bob's password.

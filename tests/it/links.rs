@@ -8,7 +8,7 @@ use std::time::Duration;
 over_every_store! {
     a_message_crosses_and_the_answer_comes_back,
     read_markers_cross_the_link,
-    both_clusters_lose_power_and_go_on_where_they_were,
+    both_clusters_resume_after_a_power_loss,
 }
 
 /// Time for messages to appear, even during an election on either side.
@@ -126,7 +126,7 @@ fn long() -> bool {
 }
 
 /// How far each cluster has read the other's messages is stored in its own log.
-fn both_clusters_lose_power_and_go_on_where_they_were(stores: Stores) {
+fn both_clusters_resume_after_a_power_loss(stores: Stores) {
     let (mut west, mut east) = linked(stores);
     let (alice, bob) = (west.person("alice"), east.person("bob"));
     bob.register();
@@ -227,7 +227,7 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
 /// The link is cut, or drops all traffic, while people on both sides write in one room. Nobody has
 /// to wait for the other cluster, and in the end all have read the same.
 #[test]
-fn a_shared_room_has_one_order_on_both_sides_of_a_line_that_is_cut() {
+fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
     let west = Cluster::setup().named("west").start(1);
     // On different networks: each cluster is found only by its address.
     let east = Cluster::setup().named("east").start(1);

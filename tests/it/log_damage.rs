@@ -12,7 +12,7 @@ use std::time::Duration;
 /// Exit code: damaged data (`EX_DATAERR`).
 const DAMAGED: i32 = 65;
 /// Time for a server to detect that it must not run, or to follow the leader again.
-const FIND_OUT: Duration = Duration::from_secs(20);
+const DETECTION: Duration = Duration::from_secs(20);
 /// Size of a log file in bytes, small enough for several files.
 const FILE_BYTES: &str = "6000";
 /// Offsets in the record of an entry: the length of the payload (four bytes), and the payload.
@@ -147,9 +147,9 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
     let data = cluster.node(victim).data.clone();
     fill(&cluster, leader, &data);
     let whole = cluster.same_state();
-    // The guard is written within 100 ms of the log going quiet; a clean stop waits for it.
+    // The guard file is written within 100 ms of the last append; a clean stop waits for it.
     cluster.signal(victim, "TERM");
-    assert!(cluster.node(victim).ended(FIND_OUT).success(), "a clean stop");
+    assert!(cluster.node(victim).ended(DETECTION).success(), "a clean stop");
     let kept = cluster.home().join("kept");
     copy(&data, &kept);
     for (what, outcome, damage) in cases() {
@@ -162,7 +162,7 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
             follows_with_everything(&mut cluster, victim, &whole[0].json["hash"], &what);
             continue;
         }
-        let status = cluster.node(victim).ended(FIND_OUT);
+        let status = cluster.node(victim).ended(DETECTION);
         let log = cluster.node(victim).wrote("log")[log.len()..].to_owned();
         assert_eq!(status.code(), Some(DAMAGED), "{what}: {log}");
         assert!(log.contains("--rejoin"), "{what}: the way out is named: {log}");
@@ -177,12 +177,12 @@ fn follows_with_everything(
     hash: &serde_json::Value,
     what: &str,
 ) {
-    wait_until(FIND_OUT, &format!("{what}: it follows with everything"), || {
+    wait_until(DETECTION, &format!("{what}: it follows with everything"), || {
         assert!(cluster.node(victim).runs(), "{what}: {}", cluster.node(victim).wrote("log"));
         let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
         (node.reachable && node.json["leader"].is_string() && node.json["hash"] == *hash)
             .then_some(())
     });
     cluster.signal(victim, "TERM");
-    assert!(cluster.node(victim).ended(FIND_OUT).success(), "{what}: a clean stop");
+    assert!(cluster.node(victim).ended(DETECTION).success(), "{what}: a clean stop");
 }

@@ -1,6 +1,5 @@
-//! Clients that mean harm: they announce data and never send them, send a byte now and then, or
-//! fall silent. What they cost in memory and time is bounded, and others are served in the
-//! meantime.
+//! Hostile clients that announce data and never send them, send a byte now and then, or fall
+//! silent. Their cost in memory and time is bounded, and other clients are still served.
 
 use crate::harness::nonblocking::{NonblockingClient, allow_files, connect_from};
 use crate::harness::{Cluster, Raw, texts, wait_until};
@@ -101,7 +100,7 @@ fn slow_or_silent_logins_time_out() {
 }
 
 /// Connections that announce a frame and send none.
-const PROMISES: usize = 2_000;
+const ANNOUNCERS: usize = 2_000;
 /// How many of them are logged in, and announce the largest frame of all.
 const MEMBERS: u8 = 40;
 /// Maximum memory for all of them together, in bytes.
@@ -112,8 +111,8 @@ fn resident(cluster: &Cluster) -> u64 {
 }
 
 #[test]
-fn promises_of_large_frames_cost_no_memory() {
-    allow_files(PROMISES as u64 + 1_000);
+fn announced_large_frames_cost_no_memory() {
+    allow_files(ANNOUNCERS as u64 + 1_000);
     let cluster = Cluster::start(1);
     let address = cluster.address(cluster.leader().node_id);
     let mut alice = Raw::connect(address, DeviceId([200; 16]));
@@ -127,7 +126,7 @@ fn promises_of_large_frames_cost_no_memory() {
     let mut inside: Vec<NonblockingClient> = (0..MEMBERS).map(member).collect();
     let before = resident(&cluster);
     inside.iter_mut().for_each(|member| member.say(&header(limits::FRAME_CLIENT)));
-    let mut outside: Vec<NonblockingClient> = (0..PROMISES - usize::from(MEMBERS))
+    let mut outside: Vec<NonblockingClient> = (0..ANNOUNCERS - usize::from(MEMBERS))
         .filter_map(|n| {
             let source = cluster.elsewhere(u8::try_from(n % 40).unwrap());
             // A client without a free slot may be disconnected before it can announce anything.
@@ -144,7 +143,7 @@ fn promises_of_large_frames_cost_no_memory() {
     });
     most = most.max(resident(&cluster));
     let cost = most.saturating_sub(before);
-    assert!(cost < COST, "{cost} bytes for {PROMISES} promises");
+    assert!(cost < COST, "{cost} bytes for {ANNOUNCERS} promises");
     wait_until(limits::FRAME_TIME + SLACK, "nobody who keeps no promise is still in", || {
         inside.retain_mut(|member| !member.is_out());
         outside.retain_mut(|stranger| !stranger.is_out());

@@ -23,11 +23,12 @@ mod support;
 
 mod accounts;
 mod architecture;
-mod at_home;
 mod backup;
 mod bench;
+mod chat_setup;
 mod cli;
 mod clocks;
+mod cluster_identity;
 mod conversation;
 mod cut_off;
 mod damage;
@@ -50,7 +51,7 @@ mod keys;
 mod library;
 mod links;
 mod links_hostile;
-mod links_map;
+mod links_trust;
 mod log_damage;
 mod login_limits;
 mod logs;
@@ -60,9 +61,9 @@ mod mongo_documents;
 #[cfg(feature = "mongodb")]
 mod mongo_faults;
 #[cfg(feature = "mongodb")]
-mod mongo_mixed;
+mod mongo_identity;
 #[cfg(feature = "mongodb")]
-mod mongo_place;
+mod mongo_mixed;
 #[cfg(feature = "mongodb")]
 mod mongo_servers;
 mod namespaces;
@@ -70,10 +71,10 @@ mod offline;
 mod operators;
 mod overload;
 mod placement;
+mod port_forwarding;
 mod power;
 mod presence;
 mod python;
-mod reach;
 mod reads;
 mod recover;
 mod released;
@@ -88,7 +89,6 @@ mod settings;
 mod shards;
 mod single;
 mod slow_disk;
-mod stand_in;
 mod startup;
 mod trust;
 mod users;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// Documents follow an acknowledgement within this time.
 const SOON: Duration = Duration::from_secs(10);
-/// The collections that people read.
+/// The collections that are meant to be read by people.
 const PLAIN: [&str; 7] =
     ["users", "devices", "conversations", "cursors", "messages", "sends", "cluster"];
 

@@ -12,9 +12,9 @@ const FILES: [u32; 2] = [2, 3];
 const SNAPSHOT: &str = "65536";
 /// Number of batches. Together they are far more than the log keeps. One batch would not do,
 /// because an entry is never purged in part.
-const GOES: usize = 4;
+const BATCHES: usize = 4;
 /// Messages of 1,000 bytes per batch.
-const MUCH: usize = 100;
+const BATCH_MESSAGES: usize = 100;
 const SOON: Duration = Duration::from_secs(20);
 
 /// Servers of both kinds lead in turn, and each leader is killed. Every message arrives once, and
@@ -116,8 +116,8 @@ fn catch_up(
 ) {
     let text = "x".repeat(1000);
     let tries = cluster.logged(from, "sending a snapshot failed").len();
-    for _ in 0..GOES {
-        sent.extend(alice.send("bob", &vec![text.as_str(); MUCH]));
+    for _ in 0..BATCHES {
+        sent.extend(alice.send("bob", &vec![text.as_str(); BATCH_MESSAGES]));
     }
     wait_until(SOON, "what the other one misses is purged: only a snapshot helps", || {
         let now = cluster.logged(from, "sending a snapshot failed");

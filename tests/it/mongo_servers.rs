@@ -148,7 +148,7 @@ fn connections_through_the_proxy_break_as_asked() {
 /// The same in the middle of a request or an answer. Only that connection is lost.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_trap_cuts_a_question_or_its_answer() {
+fn a_trap_cuts_a_request_or_its_answer() {
     let server = Server::private();
     let proxy = TcpProxy::start(server.address());
     block_on(async {

@@ -72,7 +72,7 @@ fn a_rogue_that_always_answers_first_gets_no_password_and_keeps_nobody_away() {
 
     for signed in [false, true] {
         let rogue = Rogue::start("10.99.0.5", cluster, signed);
-        // A client that knows the cluster finds it within the time that the contract allows.
+        // A client that knows the cluster finds it without much delay.
         let found = Duration::from_secs(5);
         let known = net.chat_within(found, "c1", dir, "alice", &["--send", "alice"], "known\n");
         assert!(known.status.success(), "{}", describe(&known, &all.servers));

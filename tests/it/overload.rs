@@ -41,7 +41,7 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
 /// An address has a limited number of slots. Beyond this, its connections evict each other, and
 /// none from another address.
 #[test]
-fn an_address_that_has_its_share_displaces_itself_alone() {
+fn an_address_at_its_limit_evicts_only_its_own_connections() {
     let cluster = Cluster::setup().plain().start(1);
     let address = cluster.address(cluster.leader().node_id);
     let (greedy, modest) = (cluster.elsewhere(0), cluster.elsewhere(1));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 over_every_store! {
     acknowledged_messages_survive_killing_all_servers,
-    an_acknowledged_message_lies_on_the_disks_of_a_majority,
+    an_acknowledged_message_is_on_the_disks_of_a_majority,
     a_server_whose_log_is_gone_catches_up_by_snapshot,
 }
 
@@ -60,7 +60,7 @@ fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
 }
 
 /// The third server is down from the start, so an acknowledged message must be on both other disks.
-fn an_acknowledged_message_lies_on_the_disks_of_a_majority(stores: Stores) {
+fn an_acknowledged_message_is_on_the_disks_of_a_majority(stores: Stores) {
     let mut cluster = stores.of(3);
     cluster.up(1);
     cluster.up(2);

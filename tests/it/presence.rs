@@ -13,7 +13,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(30);
 const REQUEST: u32 = 9;
 
-/// A client whose user may be seen, and who keeps what the server says about others.
+/// A client that shares its user's presence, and records that of the others.
 pub struct Watcher {
     raw: Raw,
     online: BTreeSet<UserId>,
@@ -125,7 +125,7 @@ fn people_on_three_servers_see_who_comes_and_goes_and_writes() {
     let chat = alice.talk(bob.user(), 1);
     alice.talk(carol.user(), 2);
     alice.sees(&[bob.user(), carol.user()]);
-    // Bob and carol have nothing to do with each other.
+    // Bob and carol share no conversation.
     bob.sees(&[alice.user()]);
     carol.sees(&[alice.user()]);
     sees_writing((&mut alice, chat), (&mut bob, chat));
@@ -180,7 +180,7 @@ fn screens_show_who_is_there_and_who_is_writing() {
     at_alice.wait_for(SOON, "bob ●");
     at_bob.wait_for(SOON, "alice ●");
     at_bob.keys("/switch alice\rhello");
-    // He keeps typing: a report right after a message of his counts as one about that message.
+    // Bob keeps typing, because a typing notice right after his message is ignored.
     crate::harness::wait_until(SOON, "alice sees that bob is writing", || {
         at_bob.keys("o");
         at_alice.text().contains("bob is writing").then_some(())

@@ -1,5 +1,5 @@
-//! A majority is lost for good. The cluster continues with the data of one server, refuses the old
-//! data of the others, and accepts new servers.
+//! A majority is lost permanently. The cluster continues with the data of one server, refuses the
+//! old data of the others, and accepts new servers.
 
 use crate::harness::{
     Cluster, LEADER, Person, Raw, Stores, copy, ends, over_every_store, wait_until,

@@ -90,7 +90,7 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         shows_the_raised_format(&cluster);
         write("all upgraded");
         if is_older {
-            refuses_the_way_back(&mut cluster, &old);
+            refuses_a_downgrade(&mut cluster, &old);
             write("server 2 could not go back");
         }
         cluster.same_state();
@@ -104,7 +104,7 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         old_tail.wait_for(new.len(), SOON);
         assert_eq!(heard(tail.end(), "alice"), old);
         assert_eq!(heard(old_tail.end(), "bob"), new);
-        goes_back_by_a_backup(&mut cluster, &program, &backup);
+        downgrades_by_a_backup(&mut cluster, &program, &backup);
     }
 }
 
@@ -126,8 +126,8 @@ fn shows_the_raised_format(cluster: &Cluster) {
     });
 }
 
-/// The old program ends on data of the new format, and leaves them usable.
-fn refuses_the_way_back(cluster: &mut Cluster, old: &Path) {
+/// The old program exits on data of the new format, and leaves them usable.
+fn refuses_a_downgrade(cluster: &mut Cluster, old: &Path) {
     cluster.signal(2, "TERM");
     cluster.node(2).ended(SOON);
     cluster.node(2).runs_on(old);
@@ -142,7 +142,7 @@ fn refuses_the_way_back(cluster: &mut Cluster, old: &Path) {
 }
 
 /// The old program serves a backup from before the format was raised.
-fn goes_back_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
+fn downgrades_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
     cluster.kill_all();
     let mut restore = Command::new(old);
     restore.env_clear().current_dir(cluster.home()).env("RUSTCHAT_CONFIG", "/dev/null");
@@ -156,7 +156,7 @@ fn goes_back_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
 
 /// A server closes a connection on which it gets an unknown kind of message.
 #[test]
-fn a_released_server_hears_nothing_of_presence() {
+fn a_released_server_gets_no_presence() {
     for old in releases().iter().map(|dir| dir.join("rustchat")) {
         let mut cluster = Cluster::setup().proxied().of(3);
         cluster.node(3).runs_on(&old);
@@ -218,7 +218,7 @@ fn released_data_keys_devices_and_backups_still_open() {
     }
 }
 
-/// A cluster whose servers do not know rooms is told of none, and its users go on writing.
+/// A cluster without support for rooms gets no exports about them. Direct messages still work.
 #[test]
 fn a_linked_cluster_of_an_earlier_release_gets_no_rooms() {
     for old in releases().iter().map(|dir| dir.join("rustchat")) {

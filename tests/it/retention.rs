@@ -16,16 +16,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 over_every_store! {
-    removed_texts_are_nowhere_though_a_server_was_away,
+    removed_texts_leave_no_copy_although_a_server_was_down,
 }
 
 const SOON: Duration = Duration::from_secs(30);
 /// Part of every text that is removed.
 const SECRET: &str = "secret";
-/// Holds one short message.
+/// A size limit that fits one short message.
 const ONE_MESSAGE: &str = "200B";
 
-/// Repeats a command that meets an election.
+/// Runs a command, and repeats it if an election interrupts it.
 #[track_caller]
 fn admin(cluster: &Cluster, words: &[&str]) -> String {
     wait_until(SOON, "the command is carried out", || {
@@ -83,7 +83,7 @@ impl Tail {
     }
 }
 
-fn removed_texts_are_nowhere_though_a_server_was_away(stores: Stores) {
+fn removed_texts_leave_no_copy_although_a_server_was_down(stores: Stores) {
     let mut cluster = stores.start(3);
     let leader = cluster.leader().node_id;
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -167,7 +167,7 @@ fn clients_that_were_away_go_on_after_the_cut() {
 }
 
 #[test]
-fn a_room_loses_its_old_messages_and_nothing_goes_by_mistake() {
+fn a_room_loses_its_old_messages_and_nothing_is_removed_by_mistake() {
     let cluster = Cluster::start(1);
     cluster.leader();
     rooms::create(&cluster, &["ops", "--default"]);

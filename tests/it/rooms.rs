@@ -1,4 +1,4 @@
-//! Rooms: one order for everybody, counts that follow the user, and who may see what.
+//! Rooms: one order for everybody, unread counts across devices, and permissions.
 
 use crate::harness::{Cluster, Raw, Stores, over_every_store, wait_until};
 use rustchat::chat::command::{RoomAction, Target};
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 over_every_store! {
     people_on_three_servers_see_one_order,
-    messages_sent_while_leaders_die_stand_once_in_the_room,
+    messages_sent_while_leaders_die_appear_once_in_the_room,
     unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_restart,
 }
 
@@ -23,7 +23,7 @@ const SOON: Duration = Duration::from_secs(15);
 /// Requests of these tests have this number.
 const REQUEST: u32 = 9;
 
-/// Runs `rustchat rooms create`. The servers of a new cluster have rooms once they know each other.
+/// Runs `rustchat rooms create`. A new cluster supports rooms once its format is raised.
 #[track_caller]
 pub fn create(cluster: &Cluster, words: &[&str]) {
     wait_until(SOON, "a room is created", || {
@@ -66,7 +66,7 @@ fn register(cluster: &Cluster, node_id: u32, name: &str) -> Raw {
     raw
 }
 
-/// Logs in with another device. Returns what the server tells about each conversation.
+/// Logs in with another device. Returns the server's summary of each conversation.
 fn log_in(
     cluster: &Cluster,
     node_id: u32,
@@ -90,7 +90,7 @@ fn search(raw: &mut Raw, search: &str) -> Vec<ConversationInfo> {
     raw.send(&ClientMsg::Rooms { request: REQUEST, search, after });
     raw.until("a list of rooms", |message| match message {
         ServerMsg::RoomList { request: REQUEST, rooms, .. } => Some(rooms),
-        // This server has not heard yet that there are rooms.
+        // This server has not applied the format with rooms yet.
         ServerMsg::Refused { request: REQUEST, refusal: Refusal::NotUpgraded, .. } => Some(vec![]),
         _ => None,
     })
@@ -195,7 +195,7 @@ fn people_on_three_servers_see_one_order(stores: Stores) {
     cluster.same_state();
 }
 
-fn messages_sent_while_leaders_die_stand_once_in_the_room(stores: Stores) {
+fn messages_sent_while_leaders_die_appear_once_in_the_room(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -258,7 +258,7 @@ fn unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_re
     cluster.start_all();
     cluster.leader();
     expect(&cluster, (5, 3));
-    // He reads up to the second mention on one device.
+    // Bob reads up to the second mention on one device.
     let (mut phone, rooms) = log_in(&cluster, 1, 20, "bob");
     let (conversation, read) = (rooms["ops"].id, last[0].seq);
     phone.send(&ClientMsg::Mark(vec![MarkEntry {
@@ -416,7 +416,7 @@ fn a_private_room_exists_for_its_members_alone() {
     assert_eq!(until_text(&mut bob, "welcome"), [""; 0]);
 }
 
-/// A client of version 0.1.0 would not understand a room. It is told of nothing there, and goes on
+/// A client of version 0.1.0 would not understand a room. It receives nothing from rooms, and works
 /// as before.
 #[test]
 fn an_older_client_is_told_of_no_room() {

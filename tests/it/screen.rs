@@ -19,7 +19,7 @@ fn line(terminal: &Terminal, text: &str) -> String {
 }
 
 #[test]
-fn two_people_see_a_message_rise_and_the_leader_change() {
+fn two_people_see_a_message_change_state_and_the_leader_change() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -103,7 +103,7 @@ fn a_new_device_pages_back_through_five_thousand() {
 }
 
 #[test]
-fn the_terminal_is_given_back_on_every_way_out() {
+fn the_terminal_is_restored_on_every_exit() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");

@@ -1,4 +1,4 @@
-//! Searches and exports: on every server, by those who may read the messages.
+//! Searches and exports: on every server, and only of messages that the user may read.
 
 use crate::edits::change;
 use crate::harness::{
@@ -46,7 +46,7 @@ fn words_are_found_by_those_who_may_read_them(stores: Stores) {
         finds(alice, &["grosse"], &["I look at the Größe"]);
         finds(alice, &["--limit", "1", "disk"], &["disk: done"]);
         finds(alice, &["disk", "before:1h"], &[]);
-        // In a private room, he sees nothing from before he joined.
+        // In a private room, bob sees nothing from before he joined.
         finds(bob, &["disk"], &["disk: done", "which DISK?"]);
         finds(eve, &["disk"], &[]);
     };

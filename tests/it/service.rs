@@ -56,7 +56,7 @@ impl Manager {
 }
 
 #[test]
-fn the_first_of_three_servers_is_ready_alone_and_lives() {
+fn the_first_of_three_servers_is_ready_alone_and_feeds_the_watchdog() {
     let mut manager = Manager::new();
     let mut cluster = manager.cluster(3);
     cluster.up(1);
@@ -71,7 +71,7 @@ fn the_first_of_three_servers_is_ready_alone_and_lives() {
 }
 
 #[test]
-fn the_manager_hears_of_leaders_reloads_and_the_end() {
+fn the_manager_is_notified_of_leaders_reloads_and_shutdown() {
     let mut manager = Manager::new();
     let mut cluster = manager.cluster(1);
     cluster.up(1);

@@ -12,7 +12,7 @@ over_every_store! {
     one_server_without_a_file_is_ready_at_once_and_after_a_restart,
 }
 
-/// Contract: the server is ready within this time, also after a restart.
+/// The server must be ready within this time, also after a restart.
 const READY: Duration = Duration::from_secs(1);
 /// The same with a database, which is queried a few dozen times until then.
 const READY_ON_A_DATABASE: Duration = Duration::from_secs(5);

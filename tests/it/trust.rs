@@ -1,5 +1,4 @@
-//! Servers trust each other, clients trust a cluster, and nobody trusts a stranger. Run again with
-//! `cargo test --test it trust -- --nocapture`.
+//! TLS between servers and with clients: unknown, changed and renewed keys.
 
 use crate::harness::{Cluster, ends, texts, wait_until};
 use rustchat::tls;
@@ -38,7 +37,7 @@ fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
     assert!(said.contains("THE KEY HAS CHANGED"), "{said}");
     assert!(said.contains(&first) && said.contains(&second), "{said}");
     assert!(said.contains("keys forget"), "it says what to do: {said}");
-    // It does not help to search the network, or to use another device.
+    // Another device that names the old key is refused, too.
     let other = alice.elsewhere("tablet");
     let named = ["--send", "alice", "--server", &server, "--fingerprint", &first];
     let said = ends(&other.run(&named, &["no"]), 77);
@@ -73,7 +72,7 @@ fn plain_and_tls_peers_refuse_each_other() {
 }
 
 #[test]
-fn a_server_with_keys_of_another_cluster_is_a_stranger_to_all() {
+fn a_server_with_keys_of_another_cluster_is_refused_by_all() {
     let mut cluster = Cluster::of(3);
     let keys = cluster.home().join("other-keys");
     std::fs::create_dir(&keys).unwrap();
@@ -115,7 +114,7 @@ fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
 }
 
 #[test]
-fn a_key_is_renewed_while_the_server_runs_and_its_end_is_seen_coming() {
+fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
     let mut cluster = Cluster::of(3);
     let (keys, now) = (cluster.home().join("keys"), SystemTime::now());
     // A certificate of the same authority, valid for nine days.
@@ -185,7 +184,7 @@ fn an_impostor_with_a_known_name_is_sent_nothing() {
 }
 
 #[test]
-fn only_the_key_that_was_named_will_do() {
+fn only_the_named_key_is_accepted() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");

@@ -168,7 +168,7 @@ fn a_linked_cluster_follows_a_rename_and_a_deletion() {
     let bob = east.person("bob");
     bob.register();
     west.person("alice").send("bob@east", &["secret"]);
-    // Refused until the clusters have told each other what they know.
+    // Refused until the clusters have exchanged their feature bits.
     let rename = ["user", "rename", "alice", "alicia"];
     wait_until(SOON, "alice is renamed", || west.rustchat(&rename).status.success().then_some(()));
     let knows = |name: &str| east.done(&["user", "export", "bob"]).contains(name).then_some(());
@@ -183,7 +183,7 @@ fn a_linked_cluster_follows_a_rename_and_a_deletion() {
 }
 
 #[test]
-fn a_new_cluster_takes_commands_at_once_and_calls_a_reserved_name_so() {
+fn a_new_cluster_accepts_commands_at_once_and_reports_a_reserved_name() {
     let cluster = Cluster::start(1);
     cluster.leader();
     cluster.done(&["quota", "set", "1MB"]);

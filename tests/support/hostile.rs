@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 #[derive(Clone, Debug)]
 pub struct Attack {
-    /// What it tries, in one word. No other name begins with this one.
+    /// The name of the attack. No other name begins with this one.
     pub name: &'static str,
     pub bytes: Vec<u8>,
 }
@@ -76,7 +76,7 @@ const BYTES: &[(&str, &[u8])] = &[
     ("beyond", b"\xf7\xbf\xbf\xbf\xff\xfe"),
 ];
 
-/// Names that look like another one, or that do something. All of them are invalid.
+/// Names that imitate another one or control the terminal. All of them are invalid.
 pub const NAMES: &[&str] = &[
     "аlice",
     "alicе",
@@ -152,7 +152,7 @@ fn made() -> Vec<(&'static str, String)> {
     all
 }
 
-/// Whether this character could mislead a terminal or a reader, wherever it stands. Line ends are
+/// Whether this character could mislead a terminal or a reader, in any position. Line ends are
 /// up to the caller.
 pub fn acts(c: char) -> bool {
     c.is_control()

@@ -51,7 +51,7 @@ impl ScriptedServer {
     }
 
     /// Starts in front of a working server, which answers everything but writes while the disk is
-    /// full. [`Self::fill`] says when it is.
+    /// full. [`Self::fill`] sets that state.
     pub fn before(target: SocketAddr) -> Self {
         Self::run(Script::DiskFull, Some(target))
     }

@@ -181,7 +181,7 @@ impl Link {
             From::Server => (&self.far, &self.near),
         };
         let mut bytes = vec![0; 64 * 1024];
-        // The end of the data before, because the bytes of a trap may arrive in two parts.
+        // The end of the previous chunk, because the bytes of a trap may arrive in two parts.
         let mut seen = Vec::new();
         while self.waits(from, Duration::ZERO) {
             let count = match source.read(&mut bytes) {

@@ -55,8 +55,8 @@ fn sequence(text: &str) -> Option<&str> {
     own.then_some(rest)
 }
 
-/// The output of a screen without what the program itself tells the terminal besides text: its own
-/// title, notifications that only contain harmless text, and a question about the background.
+/// The output of a screen without the program's own control strings: its title, notifications
+/// with harmless text, and the query for the background colour.
 pub fn without_own(bytes: &[u8]) -> Vec<u8> {
     let Ok(mut text) = std::str::from_utf8(bytes) else { return bytes.to_vec() };
     let mut out = String::new();

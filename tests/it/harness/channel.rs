@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// Addresses of servers without TLS.
 static PLAIN: Mutex<BTreeSet<IpAddr>> = Mutex::new(BTreeSet::new());
 
-/// Notes that the servers at this place have no TLS.
+/// Records that the servers in this subnet have no TLS.
 pub fn without_tls(subnet: &Subnet) {
     let mut plain = PLAIN.lock().unwrap_or_else(PoisonError::into_inner);
     plain.extend(

@@ -27,8 +27,8 @@ const CLIENT: u16 = 7101;
 const PEER: u16 = 7201;
 /// HTTP port for probes and administration.
 const ADMIN: u16 = 7301;
-/// Deadline for an election and for all servers to report its result. A majority needs 1.6 s, but a busy
-/// machine and its database are slower.
+/// Deadline for an election and for all servers to report its result. A majority needs 1.6 s, but a
+/// busy machine and its database are slower.
 pub const LEADER: Duration = Duration::from_secs(20);
 /// A cluster with a leader is founded well within this time.
 const FOUNDED: Duration = Duration::from_secs(20);
@@ -446,7 +446,7 @@ impl Cluster {
         agree.then(|| leader.clone())
     }
 
-    /// Waits for a leader that all servers agree on, for as long as the contract allows.
+    /// Waits up to [`LEADER`] for a leader that all servers agree on.
     #[track_caller]
     pub fn leader(&self) -> NodeStatus {
         wait_until(LEADER, "the servers agree on a leader", || self.agreed())

@@ -186,7 +186,7 @@ impl Person {
         Output { status, stdout: stdout.join().unwrap(), stderr: stderr.join().unwrap() }
     }
 
-    /// Runs another command of users than `chat`, such as `search`, to its end.
+    /// Runs a user's command other than `chat`, such as `search`, to its end.
     pub fn command(&self, name: &str, words: &[&str]) -> Output {
         let chat = self.chat(words);
         let mut command = program_at(&self.binary, &self.home);
@@ -298,7 +298,7 @@ impl ChatProcess {
         let sink = Arc::clone(&lines);
         let reader = std::thread::spawn(move || {
             let lines = BufReader::new(stdout).lines().map_while(Result::ok);
-            // Changes of a room, such as joins, are no messages.
+            // Changes of a room, such as joins, are not messages.
             for line in lines.filter(|line| !line.contains("\"note\":")) {
                 sink.lock().unwrap_or_else(PoisonError::into_inner).push(line);
             }

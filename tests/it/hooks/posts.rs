@@ -42,10 +42,10 @@ fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
 }
 
 #[test]
-fn senders_say_what_a_copy_is_and_no_length_is_refused() {
+fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let hooked = Hooked::start(Cluster::of(1));
     let (to, path) = (hooked.address(1), &hooked.path);
-    // Connections that never finish their request keep nobody out, and are closed.
+    // Connections that never finish their request block no other request, and are closed.
     let mut idle: Vec<_> = (0..100).map(|_| TcpStream::connect(to).unwrap()).collect();
     idle[0].write_all(b"POST /hooks").unwrap();
     for (key, text) in [("a", "keyed"), ("a", "a copy"), ("b", "keyed")] {

@@ -1,5 +1,5 @@
 //! Servers as `rustchat setup` installs them, and commands that are given no path and no address.
-//! `RUSTCHAT_CONFIG` stands for `/etc/rustchat/rustchat.toml`; `tests/packages` uses the real one.
+//! `RUSTCHAT_CONFIG` replaces `/etc/rustchat/rustchat.toml`; `tests/packages` uses the real one.
 
 mod backups;
 mod selftest;
@@ -25,7 +25,7 @@ struct Site {
 }
 
 impl Site {
-    /// Sets up and installs `n` servers, but starts none. Their data has a blank in its path.
+    /// Sets up and installs `n` servers, but starts none. Their data path contains a space.
     fn of(n: u32, invitations: &str) -> Self {
         let site =
             Self { servers: BTreeMap::new(), place: Subnet::take(), home: TempDir::new().unwrap() };

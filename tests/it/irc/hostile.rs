@@ -60,7 +60,7 @@ fn a_flood_arrives_whole_and_a_client_that_does_not_read_delays_nobody() {
         irc.ask("JOIN #ops", " 366 ");
         irc
     });
-    // The answers are more than the sockets hold.
+    // The answers exceed the socket buffers.
     slow.send(&"VERSION\n".repeat(8_000));
     let all: Vec<String> = (0..3_000).map(|n| format!("{n:0400}")).collect();
     all.iter().for_each(|text| flooder.send(&format!("PRIVMSG #ops :{text}")));

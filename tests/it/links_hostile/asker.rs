@@ -176,7 +176,7 @@ fn a_greedy_cluster_holds_up_nobody_here() {
     west.trusts(rogue.address, &rogue.key.to_string());
     let (alice, bob) = (west.person("alice"), west.person("bob"));
     bob.register();
-    // Something to be requested again and again.
+    // Creates an export for the repeated requests.
     rogue.tell(Export::Messages(rogue.says(UserId { cluster: rogue.id, number: 9 }, 1, &["x"])));
     let address = west.address(1);
     let mut writer = Raw::connect(address, DeviceId([8; 16]));

@@ -96,7 +96,7 @@ fn of(said: &[PrintedMessage], by: &str) -> Vec<String> {
 
 /// Each forged export breaks a rule. The honest ones between them are accepted.
 #[test]
-fn forged_exports_are_turned_down_and_the_rest_is_taken() {
+fn forged_exports_are_rejected_and_the_rest_are_accepted() {
     let clusters = Clusters::new();
     let (rogue, bob) = (&clusters.rogue, clusters.bob);
     let says = |number, text: &str| rogue.says(bob, number, &[text]);
@@ -153,7 +153,7 @@ fn forged_exports_are_turned_down_and_the_rest_is_taken() {
 
 /// Answers that do not match the request are counted, and nothing in them is accepted.
 #[test]
-fn gaps_replays_and_nonsense_bring_nothing_in() {
+fn gaps_replays_and_nonsense_import_nothing() {
     let clusters = Clusters::new();
     let (rogue, bob) = (&clusters.rogue, clusters.bob);
     let one = Export::Messages(rogue.says(bob, 1, &["first"]));
@@ -184,7 +184,7 @@ fn gaps_replays_and_nonsense_bring_nothing_in() {
 /// Answers that are garbage, too large or never complete, from four clusters at once. The honest
 /// cluster among them shows that no link waits for another.
 #[test]
-fn garbage_floods_and_tarpits_cost_a_line_and_no_memory() {
+fn garbage_floods_and_tarpits_cost_a_connection_and_no_memory() {
     let clusters = Clusters::new();
     let (rogue, bob) = (&clusters.rogue, clusters.bob);
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
@@ -257,8 +257,8 @@ fn a_cluster_that_was_rolled_back_is_stopped() {
     clusters.others_go_on("good day");
 }
 
-/// After a recovery, a cluster numbers its exports anew. They are read from the start, and no
-/// message arrives twice.
+/// After a recovery, a cluster restarts the numbering of its exports. They are read from the start,
+/// and no message arrives twice.
 #[test]
 fn a_later_generation_is_read_from_its_beginning_and_nothing_comes_twice() {
     let clusters = Clusters::new();

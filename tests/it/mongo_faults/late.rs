@@ -1,6 +1,6 @@
 //! Databases behind connections that deliver writes late, repeatedly, out of order, or slowly.
 
-use super::talk::{Chat, messages};
+use super::fixture::{Chat, messages};
 use crate::harness::{Cluster, wait_until};
 use crate::support::late_proxy::LateProxy;
 use crate::support::mongod::{fresh_name, host_of, in_database, mongo_uri, through_proxy};
@@ -11,7 +11,7 @@ const SOON: Duration = Duration::from_secs(30);
 /// Bytes per second: 4 Mbit/s.
 const SLOW: usize = 500_000;
 
-/// Users chat all the while. Then every write arrives once more, and the servers are restarted.
+/// Users chat during the faults. Then every write arrives once more, and the servers are restarted.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn delayed_database_writes_are_invisible_to_users() {

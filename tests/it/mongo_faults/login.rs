@@ -9,7 +9,7 @@ use std::time::Duration;
 const SHUTDOWN: i32 = 91;
 const FAILED: i32 = 18;
 const PASSWORD: &str = "xyzzy-4711";
-/// Contract: a failure is retried for 5 s. The rest allows for a slow machine.
+/// A failure is retried for 5 s. The rest allows for a slow machine.
 const GIVES_UP: Duration = Duration::from_secs(20);
 const BACK: Duration = Duration::from_secs(30);
 

@@ -1,8 +1,8 @@
 //! Real servers with databases that fail in every possible way, while users chat through them.
 
-mod away;
+mod fixture;
 mod late;
 mod login;
+mod outages;
 mod refused;
-mod taken;
-mod talk;
+mod takeover;

@@ -12,7 +12,7 @@ use std::time::Duration;
 pub const CONFIG: i32 = 78;
 /// Exit code: something is not available (`EX_UNAVAILABLE`).
 const UNAVAILABLE: i32 = 69;
-/// Contract: a missing database is retried for 10 s. The rest allows for a slow machine.
+/// A missing database is retried for 10 s. The rest allows for a slow machine.
 const ENDS: Duration = Duration::from_secs(20);
 const PASSWORD: &str = "xyzzy-4711";
 
@@ -80,7 +80,7 @@ fn a_server_that_waits_for_its_database_can_be_stopped() {
 /// The database refuses every write at the first start.
 #[test]
 fn a_full_database_at_the_first_start_is_said_to_be_full() {
-    // No user and password: the script knows none.
+    // Without user and password, because this script supports no login.
     let server = ScriptedServer::start(Script::DiskFull);
     let url = format!("mongodb://{}/west", server.address());
     let mut cluster = Cluster::setup().store(1, &url).of(1);

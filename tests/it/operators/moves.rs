@@ -62,7 +62,7 @@ fn another_machine_takes_the_place_of_a_dead_one() {
 }
 
 #[test]
-fn a_server_with_a_new_address_is_found_and_the_others_are_told_for_good() {
+fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
     let host = cluster.elsewhere(2);

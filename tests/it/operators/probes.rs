@@ -40,7 +40,7 @@ fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
 }
 
 #[test]
-fn every_server_tells_the_cluster_its_events_and_its_numbers() {
+fn every_server_serves_status_events_and_metrics() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader();
     let alice = cluster.person("alice");

@@ -147,7 +147,7 @@ fn an_operator_at_a_terminal_compares_the_key_once_and_types_the_password() {
 }
 
 #[test]
-fn a_disabled_operator_is_out_and_an_older_client_can_read_why() {
+fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice");
     cluster.done(&["user", "disable", "alice"]);

@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_secs(30);
-/// Contract: every message is acknowledged within this time.
+/// Every message must be acknowledged within this time.
 const LONGEST: Duration = Duration::from_millis(1500);
 
 /// A user who sends the next message as soon as the last one is acknowledged.
@@ -80,8 +80,8 @@ fn a_rolling_restart_by_signals_alone_loses_nothing_and_blocks_nobody() {
     restart_all(false);
 }
 
-/// How often a server became leader. Terms do not tell, because a split vote ends one without a
-/// leader.
+/// How often a server became leader. Terms cannot be counted instead, because a split vote ends
+/// one without a leader.
 fn elected(cluster: &mut Cluster) -> usize {
     let logs = cluster.node_ids().into_iter().map(|node_id| cluster.node(node_id).wrote("log"));
     let logs: String = logs.collect();

@@ -1,4 +1,4 @@
-//! `rustchat verify`, and how a server with other data or with a poison entry shows.
+//! `rustchat verify`, and how diverged data and poison entries are reported.
 
 use super::get;
 use crate::harness::{Cluster, Stores, texts, wait_until};

@@ -22,11 +22,11 @@ fn outgrow_the_log(cluster: &Sharded, history: &mut History, node_id: u32) {
     }
 }
 
-/// Lets these servers take over everything from one that they do not reach.
-fn repair(cluster: &mut Sharded, heirs: [u32; 2]) {
+/// Makes these servers take over all slots of an unreachable one.
+fn repair(cluster: &mut Sharded, survivors: [u32; 2]) {
     cluster.set_all(&[("repair_after", "1s")]);
     wait_until(SOON, "the missing copies are made", || {
-        heirs.iter().all(|node_id| cluster.part(*node_id).held == Slots::ALL).then_some(())
+        survivors.iter().all(|node_id| cluster.part(*node_id).held == Slots::ALL).then_some(())
     });
     cluster.set_all(&[("repair_after", "10m")]);
 }

@@ -6,7 +6,7 @@ use crate::harness::wait_until;
 use rustchat::chat::shards::RANGE_MESSAGES;
 
 #[test]
-fn messages_lie_on_as_many_servers_as_wanted_and_a_long_room_is_split() {
+fn messages_have_the_configured_copies_and_a_long_room_is_split() {
     let mut cluster = Sharded::start(&[3, 2, 1, 2, 0], 2);
     assert_eq!(cluster.copies(), (2, 2));
     for (node_id, share) in (1..).zip([192_u32, 128, 64, 128, 0]) {
@@ -47,7 +47,7 @@ fn copies_are_raised_and_lowered_and_a_new_server_takes_its_share() {
     assert_as_planned(&mut cluster, &history);
 }
 
-/// The leader decides where the history is cut, and has none of it.
+/// The leader decides where the history is cut, although it holds none of it.
 #[test]
 fn retention_reaches_all_holders_and_a_move_brings_nothing_back() {
     let mut cluster = Sharded::start(&[1, 1, 0], 2);

@@ -1,8 +1,8 @@
 //! Two processes with one database: only one of them continues. A process that has ended does not
 //! block the database.
 
+use super::fixture::{Chat, Servers};
 use super::refused::CONFIG;
-use super::talk::{Chat, Servers};
 use crate::harness::{Setup, program, wait_until};
 use crate::support::mongod::{Server, mongo_uri};
 use crate::support::subnet::Subnet;
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-/// Contract: a silent process is detected after 4 s. The rest allows for a slow machine.
+/// A silent process is detected after 4 s. The rest allows for a slow machine.
 const TAKES: Duration = Duration::from_secs(30);
 
 /// A second process on a server's database, for the same node of the same cluster, as if on another
@@ -83,7 +83,7 @@ fn a_second_process_is_refused_and_the_first_goes_on() {
 /// ends by itself, and gives none of the answers that the other servers wait for.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_stalled_process_whose_database_was_taken_over_ends_without_a_word() {
+fn a_stalled_process_whose_database_was_taken_over_exits_without_answering() {
     let shared = mongo_uri();
     let mut servers = Servers::with([shared; 3], Setup::proxied);
     let chat = Chat::start(&servers.cluster);

@@ -1,5 +1,5 @@
-//! The chat on people's own machines: the first start, a second terminal, settings, notifications,
-//! and lines instead of a screen.
+//! The chat on a user's machine: the first start, a second terminal, settings, notifications, and
+//! line mode.
 
 use crate::harness::{Cluster, Person, Terminal, wait_until};
 use crate::support::terminal;
@@ -60,7 +60,7 @@ fn a_new_user_is_asked_once_and_a_second_terminal_asks_nothing() {
 }
 
 #[test]
-fn a_wrong_password_is_no_new_user() {
+fn a_wrong_password_does_not_register_a_user() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");
@@ -135,7 +135,7 @@ fn settings_apply_and_their_mistakes_are_named() {
 }
 
 #[test]
-fn notifications_leave_as_the_terminal_wants_them() {
+fn notifications_use_the_terminals_protocol() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -210,7 +210,7 @@ fn the_editor_works_without_a_screen_too() {
 }
 
 #[test]
-fn everything_works_in_lines() {
+fn everything_works_in_line_mode() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));

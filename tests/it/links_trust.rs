@@ -1,5 +1,5 @@
 //! The list of other clusters: which of them are in it, and which the administrators trust. Run
-//! again with `cargo test --test it links_map -- --nocapture`.
+//! again with `cargo test --test it links_trust -- --nocapture`.
 
 use crate::harness::{Cluster, Setup, Terminal, ends, wait_until, watch};
 use crate::operators::{get, probes::alerts_know};
@@ -149,7 +149,7 @@ fn shows(cluster: &Cluster, name: &str, address: &str) -> Value {
 }
 
 #[test]
-fn clusters_of_a_network_hear_each_other_and_know_the_node_that_leads() {
+fn clusters_on_one_network_discover_each_others_leaders() {
     let (mut west, mut east) = in_one_network(3, |setup| setup);
     let leader = west.leader().node_id;
     let heard = shows(&east, "west", &west.address(leader).to_string());
@@ -189,13 +189,13 @@ fn a_cluster_that_nobody_trusts_is_never_connected_to() {
     watch(Duration::from_secs(8), "nobody connects to a cluster that was only seen", || {
         listener.accept().map_or(Ok(()), |(_, from)| Err(from.to_string()))
     });
-    // The cluster is connected to as soon as it is trusted.
+    // West connects as soon as it trusts east.
     west.done(&["link", "trust", "east", "--fingerprint", &key]);
     wait_until(SOON, "a trusted cluster is connected to", || listener.accept().ok());
 }
 
 #[test]
-fn a_configured_address_does_without_a_broadcast_and_tells_nothing() {
+fn a_configured_address_needs_no_broadcast_and_announces_nothing() {
     let east = Cluster::setup().named("east").start(3);
     let leader = east.leader().node_id;
     let follower = east.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
@@ -252,7 +252,7 @@ fn new_clusters_are_trusted_if_the_operator_enables_it() {
 }
 
 #[test]
-fn of_several_clusters_a_person_names_one_and_the_one_used_last_is_taken() {
+fn a_user_names_one_of_several_clusters_and_it_becomes_the_default() {
     let (west, east) = in_one_network(1, |setup| setup);
     let bob = west.person("bob").anywhere();
     let said = ends(&bob.run(&["--send", "bob"], &["where?"]), USAGE);

@@ -1,6 +1,6 @@
 //! A database that is slow, restarted, unreachable, cut off in the middle of a write, or full.
 
-use super::talk::{Chat, Servers};
+use super::fixture::{Chat, Servers};
 use crate::harness::{wait_until, watch};
 use crate::support::mongod::{Server, host_of, mongo_uri};
 use crate::support::scripted::ScriptedServer;
@@ -13,13 +13,13 @@ const AWAY: Duration = Duration::from_secs(12);
 const LONG: &str = "RUSTCHAT_TEST_LONG";
 /// Delay in each direction. Together they exceed the timeout of a request.
 const TOO_SLOW: Duration = Duration::from_millis(1200);
-/// A delay that no request fails for.
+/// A delay that stays within the timeout of a request.
 const SLOW: Duration = Duration::from_millis(100);
 
 /// One problem after the other with the leader's database, whichever server leads then.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_leader_whose_database_is_too_slow_cut_or_unreachable_leaves_the_lead_and_comes_back() {
+fn a_leader_whose_database_is_too_slow_cut_or_unreachable_steps_down_and_recovers() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
     let (both, back) = (&[From::Client, From::Server][..], &[From::Server][..]);
@@ -80,7 +80,7 @@ fn a_follower_without_its_database_changes_nothing_for_the_others() {
 /// Problems that are shorter than the retry time go unnoticed, and the leader stays.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_short_trouble_is_bridged() {
+fn a_short_outage_goes_unnoticed() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
     let before = servers.cluster.leader();
@@ -112,7 +112,7 @@ fn a_short_trouble_is_bridged() {
 /// A database that can be read, but refuses writes because its disk is full.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_leader_whose_database_is_full_leaves_the_lead_and_says_so() {
+fn a_leader_whose_database_is_full_steps_down_and_says_so() {
     let full = ScriptedServer::before(host_of(mongo_uri()));
     let uri = format!("mongodb://{}", full.address());
     let mut servers = Servers::on([&uri, mongo_uri(), mongo_uri()]);

@@ -1,5 +1,4 @@
-//! Three servers with databases, users who chat through them all the while, and what must be true
-//! in the end.
+//! Three servers with databases, users who chat through them continuously, and the final checks.
 
 use crate::harness::{ChatProcess, Cluster, LEADER, PrintedMessage, wait_until};
 use crate::support::mongod::{fresh_name, host_of, in_database, mongo_uri, through_proxy};
@@ -12,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// Contract: a request without an answer is retried for 5 s. It may have to wait for earlier ones,
+/// A request without an answer is retried for 5 s. It may have to wait for earlier ones,
 /// and the machine may be busy.
 const GIVES_UP: Duration = Duration::from_secs(20);
 /// Time to find a database that is back, and to catch up.
@@ -78,12 +77,12 @@ impl Servers {
 
     /// The proxy between a server and its database.
     pub fn way(&self, node_id: u32) -> &TcpProxy {
-        &self.ways[place(node_id)]
+        &self.ways[index_of(node_id)]
     }
 
     /// The URI of a server's database, bypassing the proxy.
     pub fn database(&self, node_id: u32) -> &str {
-        &self.databases[place(node_id)]
+        &self.databases[index_of(node_id)]
     }
 
     pub fn others(&self, node_id: u32) -> Vec<u32> {
@@ -169,11 +168,11 @@ impl Servers {
     }
 }
 
-fn place(node_id: u32) -> usize {
+fn index_of(node_id: u32) -> usize {
     usize::try_from(node_id).unwrap() - 1
 }
 
-/// Alice, who writes to bob all the while, and bob, who reads.
+/// Alice, who writes to bob continuously, and bob, who reads.
 pub struct Chat {
     enough: Arc<AtomicBool>,
     sender: JoinHandle<Vec<PrintedMessage>>,

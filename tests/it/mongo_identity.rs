@@ -9,7 +9,7 @@ use std::time::Duration;
 /// Exit code: damaged data, or refused by the other servers (`EX_DATAERR`).
 const DAMAGED: i32 = 65;
 /// Time for a server to detect that it must not run, or to stop.
-const FIND_OUT: Duration = Duration::from_secs(10);
+const DETECTION: Duration = Duration::from_secs(10);
 const SOON: Duration = Duration::from_secs(20);
 
 fn names(dir: &Path) -> Vec<String> {
@@ -53,7 +53,7 @@ fn who(documents: &Documents) -> Document {
 /// knows the URL and `nodes.conf`.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
-fn a_server_goes_on_from_a_machine_on_which_there_is_nothing() {
+fn a_server_resumes_on_an_empty_machine() {
     let mut cluster = Stores::Mongo.start(3);
     let leader = cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
@@ -66,7 +66,7 @@ fn a_server_goes_on_from_a_machine_on_which_there_is_nothing() {
             all.iter().map(|node_id| who(&Documents::of(cluster.node(*node_id)))).collect();
         for node_id in &all {
             cluster.signal(*node_id, end);
-            let ended = cluster.node(*node_id).ended(FIND_OUT);
+            let ended = cluster.node(*node_id).ended(DETECTION);
             assert_eq!(ended.success(), end == "TERM", "{ended}");
             assert_eq!(beside(&mut cluster, *node_id), [""; 0], "server {node_id}");
             cluster.node(*node_id).moved(&format!("{machine}-machine-{node_id}"));
@@ -90,7 +90,7 @@ fn a_server_goes_on_from_a_machine_on_which_there_is_nothing() {
 /// A loss of data: its description, and the function that causes it.
 type Loss = (&'static str, fn(&Documents));
 
-/// A voter whose database has lost what it promised does not vote. `--rejoin` moves the remaining
+/// A voter whose database has lost acknowledged data does not vote. `--rejoin` moves the remaining
 /// data aside, and restores everything, as a new voter.
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
@@ -108,14 +108,14 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
         sent.extend(alice.send("bob", &["before", what]));
         cluster.same_state();
         cluster.signal(1, "TERM");
-        assert!(cluster.node(1).ended(FIND_OUT).success(), "{what}: an orderly end");
+        assert!(cluster.node(1).ended(DETECTION).success(), "{what}: an orderly end");
         cluster.leader();
         let documents = Documents::of(cluster.node(1));
         let old = who(&documents);
         lose(&documents);
         let votes = cluster.paths().votes_of(1);
         cluster.up(1);
-        let status = cluster.node(1).ended(FIND_OUT);
+        let status = cluster.node(1).ended(DETECTION);
         let log = cluster.node(1).wrote("log");
         assert_eq!(status.code(), Some(DAMAGED), "{what}: {log}");
         assert!(log.contains("--rejoin"), "{what}: the way out is named: {log}");
@@ -123,7 +123,7 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
 
         let before = documents.collections();
         cluster.node(1).start(&["--rejoin"]);
-        // A server on a dropped database takes itself for a voter until the others refuse it.
+        // A server on a dropped database acts as a voter until the others refuse it.
         let is_moved = |name: &String| name.ends_with("_node") && !before.contains(name);
         wait_until(SOON, &format!("{what}: the old data is moved aside"), || {
             documents.collections().iter().any(is_moved).then_some(())
