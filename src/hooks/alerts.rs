@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 /// Annotations that are sentences, in the order in which they are shown.
 const SENTENCES: [&str; 3] = ["summary", "description", "message"];
-/// The fields with links, and what they are called here.
+/// The fields with links, and their labels in the message.
 const LINKS: [(&str, &str); 4] = [
     ("generatorURL", "source"),
     ("dashboardURL", "dashboard"),
@@ -59,7 +59,8 @@ pub(super) fn read(group: &Value) -> Option<(String, Key)> {
     Some((join(lines, "\n"), key(group, listed)))
 }
 
-/// Leaves out links, annotations and the order: they differ between the senders of a pair.
+/// The deduplication key. Ignores links, annotations and order, which differ between the two
+/// Alertmanagers of a high-availability pair.
 fn key(group: &Value, alerts: &[Value]) -> Key {
     let identity = |alert: &Value| {
         let labels = label_text(&pairs(&alert["labels"])).into();
@@ -103,7 +104,7 @@ impl<'a> Alert<'a> {
         Self { resolved, labels: pairs(&alert["labels"]), details, time }
     }
 
-    /// An item of a list.
+    /// Formats the alert as a list item.
     fn text(&self) -> String {
         let status = if self.resolved { "- resolved" } else { "- firing" };
         let head = join([join([status, &self.time], " "), label_text(&self.labels)], ": ");
@@ -124,7 +125,7 @@ fn pairs(object: &Value) -> Pairs<'_> {
     all.filter(|(name, value)| !name.starts_with("__") && !value.is_empty()).collect()
 }
 
-/// Removes the pairs that all have, and returns them.
+/// Removes and returns the pairs that all maps share.
 fn take_common<'a>(all: Vec<&mut Pairs<'a>>) -> Pairs<'a> {
     let mut common = all.first().map(|first| Pairs::clone(first)).unwrap_or_default();
     common.retain(|name, value| all.iter().all(|pairs| pairs.get(name) == Some(&*value)));
@@ -164,7 +165,7 @@ fn sentences(details: &Pairs<'_>) -> Vec<String> {
     all
 }
 
-/// The details that are no sentences, links last.
+/// The details other than [`SENTENCES`] as `name: value`, links last.
 fn named(details: &Pairs<'_>) -> Vec<String> {
     let mut all: Vec<_> = details.iter().filter(|(name, _)| !SENTENCES.contains(name)).collect();
     all.sort_by_key(|(_, value)| value.contains("://"));

@@ -1,5 +1,5 @@
 //! Turns the body of a webhook request into messages, and into a key by which repeats are
-//! recognized. The format is told by its shape. Sans-IO.
+//! recognized. The format is detected from the body's structure. Sans-IO.
 
 mod alerts;
 pub(crate) mod rounds;
@@ -21,7 +21,7 @@ pub(crate) struct Post {
     pub key: Key,
 }
 
-/// The same for all copies of a request.
+/// The deduplication key, which is the same for all copies of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
     /// Identifies an event: if the same thing happens again, it has another key.
@@ -29,12 +29,12 @@ pub(crate) enum Key {
     /// The state of the alerts that `subject` names. They may fire again with their old start, so
     /// only a repeat of their last state is a copy.
     Alerts { subject: u64, key: u64 },
-    /// Only a hash of the words, which a later event may use again. See [`rounds`].
+    /// A hash of the text, which a later event may use again. See [`rounds`].
     Words(u64),
 }
 
-/// Reads a request's body, of which `dropped` further bytes were not kept. `None` if it says
-/// nothing. A body in no known format is shown as it is, since a refused alert is a lost one.
+/// Reads a request's body, of which `dropped` further bytes were not kept. `None` if it has no
+/// text. A body in an unknown format is shown as it is, because refusing it would lose the alert.
 #[must_use]
 pub(crate) fn read(body: &[u8], dropped: usize) -> Option<Post> {
     // Follows a byte order mark, and replaces invalid bytes.
@@ -50,8 +50,8 @@ pub(crate) fn read(body: &[u8], dropped: usize) -> Option<Post> {
     (!texts.is_empty()).then_some(Post { texts, key })
 }
 
-/// The JSON object that is the body, or its form field `payload`. The content type does not tell:
-/// `curl -d` calls everything a form, and encodes nothing.
+/// The JSON object that is the body, or its form field `payload`. The content type is ignored:
+/// `curl -d` declares every body a form without encoding it.
 fn document(body: &str) -> Option<Value> {
     let object = |text: &str| serde_json::from_str(text).ok().filter(Value::is_object);
     let in_form = || {
@@ -67,7 +67,7 @@ fn document(body: &str) -> Option<Value> {
     object(body.strip_prefix("payload=").unwrap_or(body)).or_else(in_form).or_else(in_multipart)
 }
 
-/// The fields that senders for other chats and push services use.
+/// Title and text from the fields that other chats and push services use.
 fn titled(document: &Value) -> Option<String> {
     let text = ["message", "content"].iter().find_map(|name| document[name].as_str())?;
     Some(join([&*field(document, "title"), text], "\n")).filter(|_| !text.trim().is_empty())
@@ -86,7 +86,7 @@ fn words(text: String) -> (String, Key) {
     (text, key)
 }
 
-/// The same on every server, whatever its version.
+/// A hash that is stable across servers and versions.
 #[must_use]
 pub(crate) fn hash(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
     let mut hasher = blake3::Hasher::new();

@@ -1,12 +1,13 @@
 //! Distinguishes a recurring text from a duplicate request. Of "down", "up", "down", the third must
 //! show although it repeats the first. So each server counts how often a text has recurred after
-//! another one. Servers that get the same requests count alike, and the count is part of the key.
+//! another one. This count, the round, is part of the key. Servers that get the same requests have
+//! the same count.
 
 use crate::chat::ids::DeviceId;
 use std::collections::VecDeque;
 use std::time::Instant;
 
-/// Most posts remembered, of all hooks together: they are searched for each request.
+/// Maximum number of remembered posts, over all hooks. Each request scans them.
 const POSTS: usize = 4096;
 
 /// A post that this server has answered with success.
@@ -15,7 +16,7 @@ pub(crate) struct Answered {
     pub hook: DeviceId,
     pub words: u64,
     pub round: u64,
-    /// The end of its window.
+    /// The end of its deduplication window.
     pub until: Instant,
 }
 
@@ -23,7 +24,7 @@ pub(crate) struct Answered {
 pub(crate) struct Rounds(VecDeque<Answered>);
 
 impl Rounds {
-    /// The round of a request with these words.
+    /// The round of a request whose text has the hash `words`.
     #[must_use]
     pub(crate) fn of(&self, hook: DeviceId, words: u64, now: Instant) -> u64 {
         let mut own = self.0.iter().rev().filter(|post| post.hook == hook).enumerate();

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 const PREFIX: &str = "/hooks/";
 
-/// What the servers keep of a path.
+/// The stored form of a hook's path: its device and the hash of its token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Credential {
     pub device: DeviceId,

@@ -17,7 +17,7 @@ struct Writer {
 
 impl Writer {
     fn message(self, message: &Value) -> Option<String> {
-        // Beside blocks, the text is only their summary for notifications.
+        // If there are blocks, the text is only their summary for notifications.
         let main = or(self.all(&message["blocks"], "\n"), || self.element(&message["text"]));
         let attachments = items(&message["attachments"]).iter().map(|one| self.attachment(one));
         let text = join([main].into_iter().chain(attachments), "\n");
@@ -69,7 +69,7 @@ impl Writer {
             "divider" => "---".to_owned(),
             "plain_text" => unescape(&field(element, "text")),
             "text" | "markdown" => element["text"].as_str().unwrap_or_default().to_owned(),
-            // Without a link, it would call the sender's app in Slack.
+            // A button without a link only calls the sender's Slack app.
             "button" if url.is_empty() => String::new(),
             "button" | "link" => self.link(&text("text"), &url),
             "image" => self.link(&text("alt_text"), &field(element, "image_url")),

@@ -2,8 +2,8 @@
 
 use crate::limits;
 
-/// Most messages of one post. With the note about a cut they fit into one log entry, so a post is
-/// committed whole or not at all.
+/// Maximum number of messages in a post. Together with the truncation note they fit into one log
+/// entry, so a post is committed whole or not at all.
 const MESSAGES: usize = limits::ENTRY_BYTES / limits::BODY_BYTES - 1;
 
 /// Parts that fit into a message each, and end with a line or a word where possible. Blank ones are
@@ -20,8 +20,8 @@ pub(crate) fn parts(mut rest: &str) -> impl Iterator<Item = &str> {
     all.filter(|part| !part.is_empty())
 }
 
-/// The parts that fit into a log entry, and a note if there is more. The text has lost `dropped`
-/// bytes already.
+/// The parts that fit into a log entry, and a note if there is more. `dropped` is the number of
+/// bytes that were already cut from the text.
 pub(super) fn into_entry(text: &str, dropped: usize) -> Vec<String> {
     let mut parts = parts(text);
     let mut texts: Vec<_> = parts.by_ref().take(MESSAGES).map(str::to_owned).collect();

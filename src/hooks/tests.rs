@@ -1,4 +1,4 @@
-//! Payloads written after the senders' documented schemas, and properties over seeds.
+//! Payloads that follow the senders' documented schemas, and seeded property tests.
 
 use super::rounds::{Answered, Rounds};
 use super::*;

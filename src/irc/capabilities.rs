@@ -2,7 +2,7 @@
 
 use crate::limits;
 
-/// Most lines of one message that is sent as a batch.
+/// Maximum number of lines in a message that is sent as a batch.
 pub(super) const MULTILINE_LINES: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Capabilities {
         names.collect::<Vec<_>>().join(" ")
     }
 
-    /// The list for `CAP LS`. It fits into one line, as clients before version 302 need it.
+    /// The list for `CAP LS`. It fits into one line, which clients before version 302 require.
     pub(super) fn offered(with_values: bool) -> String {
         let words = ALL.map(|(cap, name)| match cap {
             Cap::Sasl if with_values => format!("{name}=PLAIN"),

@@ -3,7 +3,7 @@
 use super::line::LINE_BYTES;
 use bytes::{Buf, BytesMut};
 
-/// Bytes of a client's tags, without the `@` and the space, as the specification limits them.
+/// The specification's limit for a client's tags, without the `@` and the space.
 const TAG_BYTES: usize = 4094;
 /// A client that sends this many bytes without a line end does not speak IRC.
 const ENDLESS_BYTES: usize = 16 * 1024;
@@ -69,7 +69,8 @@ pub(crate) struct Message {
 }
 
 impl Message {
-    /// Parses a line without its end. A flawed line is parsed, too: its refusal needs its label.
+    /// Parses a line without its end. An invalid line is parsed too, because the error reply needs
+    /// its label.
     pub(crate) fn parse(line: &[u8]) -> Self {
         let text = String::from_utf8_lossy(line);
         let (tags, rest) = text.strip_prefix('@').map_or(("", &*text), word);

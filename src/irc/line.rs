@@ -3,14 +3,14 @@
 use crate::chat::text::printable;
 use bytes::BytesMut;
 
-/// Bytes of a line without its tags and its end.
+/// Maximum bytes of a line, without its tags and line ending.
 pub(super) const LINE_BYTES: usize = 510;
 /// Longer than any source or message ID, and short enough that a line has room for its text.
 const PARAM_BYTES: usize = 144;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Line {
-    /// Each with a `;` in front.
+    /// The tags, each preceded by `;`.
     tags: String,
     batch: Option<u64>,
     rest: String,

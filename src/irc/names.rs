@@ -5,7 +5,7 @@ use crate::chat::name::{FullName, RoomName, SERVICES, UserName};
 use crate::chat::rooms::RoomState;
 use crate::chat::state::State;
 
-/// Stands for the host of every user: addresses are not disclosed.
+/// The host shown for every user: addresses are not disclosed.
 pub(super) const HOST: &str = "rustchat";
 
 pub(super) fn nick(name: &str) -> String {
@@ -16,12 +16,12 @@ pub(super) fn full_name(nick: &str) -> Option<FullName> {
     FullName::fold(&nick.replace('/', "@")).ok()
 }
 
-/// The part of a source between `!` and `@`. It is unique, since bans and bots go by it.
+/// The part of a source between `!` and `@`. It is unique, because bans and bots match on it.
 pub(super) fn ident(nick: &str) -> String {
     nick.to_ascii_lowercase()
 }
 
-/// `nick!user@host`. Clients take a nick with a dot for a server unless the rest is there.
+/// `nick!user@host`. Without the last two parts, clients mistake a nick with a dot for a server.
 pub(super) fn source(nick: &str) -> String {
     format!("{nick}!{}@{HOST}", ident(nick))
 }
@@ -39,13 +39,13 @@ pub(super) fn channel(room: &RoomState) -> String {
     room.row.name.as_ref().map(RoomName::to_string).unwrap_or_default()
 }
 
-/// The service that a target means, also as `NickServ@services.example.org`.
+/// The service that a target names, also in the form `NickServ@services.example.org`.
 pub(super) fn service(target: &str) -> Option<&'static str> {
     let name = target.split(['@', '/']).next()?.trim();
     SERVICES.into_iter().find(|service| service.eq_ignore_ascii_case(name))
 }
 
-/// Whether a name matches a mask with `*` and `?`, in any case.
+/// Whether a name matches a mask with `*` and `?`, ignoring case.
 pub(super) fn matches(mask: &str, name: &str) -> bool {
     let (mask, name) = (mask.as_bytes(), name.as_bytes());
     // `star`: the offsets after the last `*` and after what it has matched so far.

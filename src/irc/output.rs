@@ -1,5 +1,5 @@
-//! The bytes for a client. Frames the answer to a labeled command: `ACK` for no line, the label on
-//! a single one, and a batch around more.
+//! The output buffer of a connection. Frames the answer to a labeled command: `ACK` for no line,
+//! the label on a single one, and a batch around more.
 
 use super::line::Line;
 use bytes::{Buf, BytesMut};
@@ -11,7 +11,7 @@ enum Response {
     #[default]
     Unlabeled,
     Empty(String),
-    /// The first line is held back until it is known whether it stays alone.
+    /// The first line is held back until it is known whether more follow.
     Single(String, Line),
     Batch(u64),
 }

@@ -4,7 +4,7 @@ use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
 use crate::chat::note::Note;
 
-/// A read for the user who is logged in.
+/// A history read on behalf of the logged-in user.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Query {
     /// The last seq that each conversation had at this log index.
@@ -28,7 +28,7 @@ pub(crate) struct QueryResult {
     pub is_unavailable: bool,
 }
 
-/// A place in a history.
+/// A position in a conversation's history.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Anchor {
     Start,
@@ -52,8 +52,8 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    /// Whether the client is shown this body. Only those count, because clients take a short page
-    /// for the end of the history.
+    /// Whether the client is shown this body. Only shown messages count towards the limit, because
+    /// clients treat a short page as the end of the history.
     pub(crate) fn includes(&self, body: &Body) -> bool {
         match body.kind {
             KIND_DELETED => false,

@@ -5,8 +5,8 @@ use crate::chat::write::User;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-/// Devices that a user's logins with the password take in turn. With one, two clients would
-/// disconnect each other forever; a new one for each connection would stay in the state.
+/// Number of devices that a user's password logins rotate through. With a single one, two clients
+/// would keep disconnecting each other; a new one for each connection would grow the state.
 const PASSWORD_DEVICES: u8 = 8;
 
 /// What an IRC client sends as its password.
@@ -16,7 +16,7 @@ pub(crate) struct DeviceToken {
 }
 
 impl DeviceToken {
-    /// A token from random bytes. Its text begins with a letter, so that no program takes it for
+    /// A token from random bytes. Its text begins with a letter, so that no program mistakes it for
     /// an option.
     pub(crate) const fn new(mut device: [u8; 16], secret: [u8; 32]) -> Self {
         device[0] &= 0x7f;
@@ -34,7 +34,7 @@ impl DeviceToken {
     }
 }
 
-/// The IDs are derived from the salted password hash, so nobody else can take them first.
+/// The IDs are derived from the salted password hash, so no other user can claim them first.
 pub(super) fn password_devices(user: &User) -> impl Iterator<Item = DeviceId> {
     (0..PASSWORD_DEVICES).map(|slot| {
         let mut hasher = blake3::Hasher::new_derive_key("rustchat 2026 IRC password device v1");

@@ -1,4 +1,4 @@
-//! Listens on an address that may not exist yet, or that an ending process still holds.
+//! Listens on an address that may not exist yet, or that an exiting process still holds.
 
 use super::config::ServeError;
 use super::liveness::Liveness;

@@ -67,7 +67,7 @@ pub struct ServerConfig {
     pub snapshot_log_bytes: u64,
     /// Size of one log file of the embedded store, in bytes.
     pub log_file_bytes: usize,
-    /// Changes while the server runs.
+    /// The sharding settings, which may change while the server runs.
     pub shards: watch::Receiver<ShardSettings>,
 }
 
@@ -80,7 +80,7 @@ pub struct ShardSettings {
     pub copies: u32,
     /// How long a server is down before others take over its slots.
     pub repair_after: Duration,
-    /// Bytes a second at which it copies history.
+    /// Rate limit for copying history, in bytes per second.
     pub move_rate: u64,
 }
 
@@ -110,7 +110,7 @@ pub enum ServeError {
     /// The server cannot listen on an address (exit 69).
     #[error("cannot listen for {what} on {address}: {error}")]
     Listen {
-        /// Who connects to the address, as text.
+        /// The purpose of the address, such as "clients".
         what: &'static str,
         address: SocketAddr,
         error: io::Error,

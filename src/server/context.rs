@@ -125,8 +125,8 @@ impl ServerContext {
     }
 }
 
-/// The members' addresses. A connected server's own statement comes before the log, because a
-/// server that has moved knows its new address first.
+/// The members' addresses. The address that a connected server reports overrides the one in the
+/// log, because a server that has moved knows its new address first.
 fn servers(
     configured: &[ServerAddress],
     members: &[MemberView],
@@ -154,7 +154,7 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The part of a node's status that clients are told.
+/// The part of a node's status that is sent to clients.
 #[must_use]
 pub(super) fn cluster_state(status: &NodeStatus) -> ClusterState {
     ClusterState {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 /// A device that was told the reason is told again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(600);
-/// Devices remembered as told. Further ones get only `Busy`.
+/// Maximum number of devices remembered as notified. Further ones get only `Busy`.
 const DEVICES: usize = 4096;
 /// Delay before a device that was told the reason reconnects to read, in milliseconds.
 const RETRY_AFTER_MS: u32 = 1_000;

@@ -1,4 +1,4 @@
-//! The sockets for other protocols than rustchat's own: IRC and webhooks.
+//! The sockets for the IRC and webhook gateways.
 
 use super::bind::bind;
 use super::config::{ServeError, ServerConfig};
@@ -19,7 +19,7 @@ pub(crate) struct GatewayAddress {
 /// The certificate that a gateway shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum GatewayTls {
-    /// That of `tls_cert`.
+    /// The certificate in `tls_cert`.
     Public,
     /// The server's own, which clients must pin.
     Node,
@@ -57,7 +57,8 @@ impl Gateways<ClientListener> {
     ) -> Result<Option<Self>, ServeError> {
         let (wanted, mut open) = (Gateways::of(config), Self { irc: None, hooks: None });
         if let Some(certificate) = &config.public_certificate {
-            // For the first client. `certificate_renewal` reports a failure and retries.
+            // Loaded now so that the first client gets it. `certificate_renewal` reports a failure
+            // and retries.
             drop(certificate.load(std::time::SystemTime::now()));
         }
         for (what, address, listener) in [

@@ -23,7 +23,8 @@ pub enum Audience {
     Device(DeviceId),
     /// The sessions that are logging in as this device.
     LoggingIn(DeviceId),
-    /// The same, when a login of the device got this epoch. Its older sessions end.
+    /// The sessions that are logging in as this device, after a login got this epoch. The device's
+    /// older sessions end.
     Attached(DeviceId, u64),
     /// No session. The device was revoked: its sessions end, as do later ones with a smaller epoch.
     Revoked(DeviceId, u64),
@@ -71,7 +72,7 @@ struct SessionQueue {
     queue: Mutex<VecDeque<SessionEvents>>,
     /// Bytes of pushes in the queue.
     queued: AtomicUsize,
-    /// News about who is online, merged; `None` if the client does not want any.
+    /// Merged presence updates; `None` if the client has not subscribed.
     presence: Mutex<Option<Box<PresenceNews>>>,
     wake: Notify,
 }
@@ -203,8 +204,7 @@ impl Hub {
         }
     }
 
-    /// Adds news about who is online to those for the sessions of these users, who are sorted.
-    /// Other clients do not want any.
+    /// Adds presence updates for the subscribed sessions of these users. `users` must be sorted.
     pub(crate) fn tell_presence(&self, users: &[UserId], tell: impl Fn(&mut PresenceNews)) {
         let tables = self.lock();
         for id in tables.sessions_of(users) {
@@ -236,8 +236,8 @@ impl Hub {
 }
 
 impl Sessions {
-    /// The sessions of these users, who are sorted. Goes through the shorter list: of a room's
-    /// members, few may be connected here.
+    /// The sessions of `users`, which must be sorted. Iterates over the shorter of the two lists,
+    /// since few of a room's members may be connected here.
     fn sessions_of(&self, users: &[UserId]) -> Vec<SessionId> {
         if users.len() <= self.users.len() {
             let sessions = users.iter().filter_map(|user| self.users.get(user));
@@ -399,12 +399,12 @@ impl Mailbox {
         self.flags.lock().is_empty() && self.flags.behind.swap(false, Ordering::AcqRel)
     }
 
-    /// Whether the session gets news about who is online.
+    /// Subscribes the session to presence updates, or unsubscribes it.
     pub(crate) fn watch_presence(&self, wanted: bool) {
         *self.flags.presence() = wanted.then(Box::default);
     }
 
-    /// Takes the news about who is online since the last call.
+    /// Takes the presence updates since the last call.
     pub(crate) fn take_presence(&self) -> Option<PresenceNews> {
         let mut news = self.flags.presence();
         let news = news.as_mut().filter(|news| !news.is_empty())?;

@@ -1,4 +1,4 @@
-//! Keepalives of a running server, with its last status, for the process around it.
+//! Keepalives of a running server, with its last status, for supervision.
 
 use super::context::ServerContext;
 use crate::limits;
@@ -11,7 +11,7 @@ use tokio::time::MissedTickBehavior;
 /// A server's last keepalive.
 #[derive(Clone, Debug, Default)]
 pub struct Liveness {
-    /// Rises while the server lives: while Raft responds, with or without a leader, or while the
+    /// Counts keepalives. Increases while Raft responds, with or without a leader, or while the
     /// server waits for its database.
     pub beats: u64,
     /// Time of the last keepalive; `None`: there was none yet.

@@ -5,7 +5,7 @@
 //! listener → session::task ⇄ session (sans-IO) → Node::submit
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
-//! shards: which part of the history lies here; history: reads all of it
+//! shards: which part of the history this server holds; history: reads all of it
 //! admin: probes, metrics and admin commands over HTTP
 //! ```
 

@@ -1,5 +1,5 @@
-//! Opens a server's store: at the start, again after the database was unavailable, and anew when
-//! `--rejoin` replaces rejected data.
+//! Opens a server's store: at the start, again after the database was unavailable, and from scratch
+//! when `--rejoin` replaces rejected data.
 
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use crate::store::embedded::{self, Embedded};
@@ -12,7 +12,7 @@ use tokio::task::spawn_blocking;
 
 pub(super) struct OpenedStore {
     pub store: Arc<dyn Store>,
-    /// The store is new: with `--rejoin` the server joins with it. Existing data is first judged by
+    /// The store is new, so `--rejoin` can join with it at once. Existing data is first checked by
     /// the other servers.
     pub fresh: bool,
 }

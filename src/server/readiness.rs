@@ -11,8 +11,7 @@ use std::time::Duration;
 const BACKLOG: u64 = 1_000;
 /// A pending sync is slow from this duration on: half the shortest election timeout.
 const SLOW_SYNC: Duration = Duration::from_millis(375);
-/// A disk is slow if one sync in a hundred takes this long: an election timeout holds three of
-/// them.
+/// A disk is slow if the 99th percentile of its syncs reaches this: a third of an election timeout.
 const SLOW_P99: Duration = Duration::from_millis(250);
 /// A disk is nearly full with less than this percentage free, and less than this many bytes.
 const LOW: (u64, u64) = (15, 10 << 30);

@@ -91,7 +91,7 @@ pub struct Replica {
     hub: Hub,
     checkpoint: Checkpoint,
     cluster_name: String,
-    /// A time that has passed, in milliseconds of Unix time; 0: unknown.
+    /// A lower bound for the current time, in milliseconds of Unix time; 0: unknown.
     past_ms: u64,
     /// The cluster's ID, if this server founds it.
     founding: ClusterId,
@@ -140,7 +140,7 @@ impl Replica {
         self.first_items = commands.iter().map(log::encode_command).collect();
     }
 
-    /// Takes the creation time of the server's keys as a lower bound for the current time: the
+    /// Uses the creation time of the server's keys as a lower bound for the current time: the
     /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
     #[must_use]
     pub fn younger_than(self, keys: Option<Arc<NodeKeys>>) -> Self {
@@ -189,7 +189,7 @@ impl Replica {
     }
 }
 
-/// Whether a newer program wrote the state. It is not damaged then.
+/// Whether a newer program wrote the state. Such a state is not damaged.
 pub(super) async fn is_newer(store: &dyn Store) -> bool {
     let mut state = State::default();
     store.load().await.unwrap_or_default().into_iter().for_each(|row| state.load(row));
@@ -301,7 +301,7 @@ fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Comm
         })
     };
     let commands: Vec<Command> = items.iter().map(read).collect::<Result<_, _>>()?;
-    // Going on without the new format would give another state than on the other servers.
+    // Continuing without the new format would make the state differ from that of the other servers.
     let newer = commands.iter().find_map(|command| match command {
         Command::SetFormat(format) if *format > FORMAT => Some(*format),
         _ => None,

@@ -42,9 +42,9 @@ use tokio_util::task::TaskTracker;
 /// Sessions and other tasks end within this time after the server was told to stop.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Runs a server until `stop` is cancelled, or until it fails for good. `ready` is signalled once
-/// it listens and its node runs, with or without a leader. From then on an unavailable database
-/// does not end the server: it waits and serves again. `liveness` gets its keepalives.
+/// Runs a server until `stop` is cancelled, or until it fails permanently. `ready` is signalled
+/// once it listens and its node runs, with or without a leader. From then on an unavailable
+/// database does not end the server: it waits and serves again. `liveness` gets its keepalives.
 ///
 /// # Errors
 /// See [`ServeError`]. Nothing is left running then, and the store is closed.
@@ -206,7 +206,7 @@ impl Supervisor {
                     let OpenedStore { store: new, fresh } = open_replacement(&self.config).await?;
                     (store, self.fresh) = (new, fresh);
                 }
-                // A restart would meet the same entry. The process stays, so that it can say so.
+                // A restart would fail at the same entry. The process keeps running to report that.
                 Err(ServeError::Data(why))
                     if self.responder.as_ref().is_some_and(Responder::is_poisoned) =>
                 {
@@ -291,7 +291,7 @@ impl Supervisor {
         let own = CancellationToken::new();
         let node = Node::start(config, Arc::clone(&store), Box::new(replica), own)
             .map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
-        // Until it is known how far the holders of the history are.
+        // Keep the whole log until the progress of the history's holders is known.
         node.keep_log_after(Some(0));
         let (cluster_now, cluster) = watch::channel(cluster_state(&node.status().borrow()));
         let (drained, draining) = watch::channel(false);
@@ -375,7 +375,7 @@ impl Supervisor {
     /// The configuration of the next node, without its TLS settings.
     fn node_config(&self, store: &dyn Store) -> RaftConfig {
         let (config, identity) = (&self.config, store.identity());
-        // No need to rejoin with data with which an earlier node of this process has joined.
+        // Do not rejoin if an earlier node of this process has already joined with this data.
         let has_joined = self.ready.is_none() && store.bounds().last.is_some();
         let rejoin = config.rejoin && !has_joined;
         RaftConfig {

@@ -1,4 +1,4 @@
-//! This server's status, and who leads.
+//! Builds this server's status, and the answer that names the leader.
 
 use super::context::ServerContext;
 use super::federation::status;
@@ -32,7 +32,6 @@ pub(super) fn leader(ctx: &ServerContext) -> ServerMsg {
     })
 }
 
-/// This server's status.
 #[must_use]
 pub(super) fn current(ctx: &ServerContext) -> Status {
     let node = ctx.status();

@@ -59,7 +59,7 @@ pub(super) async fn discovery(ctx: Arc<ServerContext>, port: u16) {
     let told = || {
         let leads = ctx.node.status().borrow().leads_with_quorum;
         let identity = ctx.setup.state.identity().filter(|_| leads);
-        // A restored copy would take clients of the original cluster.
+        // A restored copy must not attract clients of the original cluster.
         let (cluster, generation) = identity.filter(|(cluster, _)| !is_copy(*cluster))?;
         let leader = ctx.address(ctx.setup.node_id)?;
         let cluster_name = ctx.setup.cluster_name.clone();

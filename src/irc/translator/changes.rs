@@ -157,7 +157,8 @@ impl Translator {
         Ok(None)
     }
 
-    /// Clients send `PART` when a window is closed, which must not cost an invitation.
+    /// Clients send `PART` when a window is closed, so a private room is only hidden: the user
+    /// would need a new invitation after leaving it.
     fn part(&mut self, state: &State, room: &RoomState, reason: &str) -> Option<RoomAction> {
         if !room.row.private {
             return Some(removal(state, self.user, reason));
@@ -218,7 +219,7 @@ impl Translator {
             return self.first(Step::Settle);
         };
         let (code, why) = match (refusal, &request.change) {
-            // Somebody else was first. The state shows that by now.
+            // A concurrent change won. The state has it by now, so the request is evaluated again.
             (Refusal::RoomNameTaken | Refusal::RoomChanged, _) => {
                 return self.first(Step::Change(request));
             }

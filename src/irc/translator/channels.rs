@@ -16,14 +16,14 @@ use crate::irc::numeric::*;
 use crate::irc::query::Query;
 use std::ops::Bound;
 
-/// Members of each room that are listed at the login. All of 200 large rooms would be megabytes.
+/// Members listed per room at login. Full lists of 200 large rooms would be megabytes.
 const LOGIN_NAMES: usize = 100;
-/// Rooms or users that are looked at in one step, during which the state is locked.
+/// Rooms or users processed in one step, during which the state is locked.
 pub(super) const LIST_STEP: usize = 128;
 
 /// What the client knows of a room.
 pub(super) enum Channel {
-    /// The client is in the channel. It was told the topic and the members as they were at `seq`.
+    /// The client is in the channel. It has the topic and the members as of `seq`.
     Shown {
         name: String,
         seq: u64,

@@ -13,7 +13,7 @@ use crate::irc::names;
 use crate::irc::query::{Anchor, Query, Selection};
 use std::ops::Bound;
 
-/// Most messages of one page, which is held in memory until it is written.
+/// Maximum number of messages in a page, which is held in memory until it is written.
 pub(super) const HISTORY_LIMIT: usize = 200;
 const USAGE: &str = "Usage: CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN <target> \
                      <msgid=… or timestamp=…, two for BETWEEN> <limit>";

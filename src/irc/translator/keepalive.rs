@@ -13,12 +13,12 @@ const CONFIRM_DELAY: Duration = Duration::from_secs(2);
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 pub(super) struct Keepalive {
-    /// The device has a replay position to move.
+    /// Whether a `PONG` advances the device's replay position.
     pub confirms: bool,
     /// Messages were written since the session last caught up.
     pub has_news: bool,
     heard: Instant,
-    /// The client was pinged since it was heard.
+    /// A `PING` was sent after the client's last command.
     pinged: bool,
     /// All messages up to this log index are written.
     written: u64,
@@ -64,7 +64,7 @@ impl Translator {
             return false;
         }
         if self.input.has_line() {
-            // The client waits for the server.
+            // The client is not silent: the server has yet to process its input.
             keepalive.heard = now;
         }
         if keepalive.pinged && now >= keepalive.heard + TIMEOUT {

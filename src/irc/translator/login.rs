@@ -31,7 +31,7 @@ const ACCOUNT_REQUIRED: &str =
 
 #[derive(Default)]
 pub(super) struct Login {
-    /// The device of a user whom the state does not know yet.
+    /// The device ID to use if the state does not know the user yet.
     new_device: DeviceId,
     /// The client has begun with `CAP`, and not sent `CAP END`.
     negotiating: bool,
@@ -90,7 +90,7 @@ impl Translator {
         Ok(())
     }
 
-    /// Any nick does before the welcome, which tells the client its real one.
+    /// Before the welcome any valid nick is accepted. The welcome gives the client its real one.
     pub(super) fn on_nick(&mut self, nick: &str) -> Refusable {
         if self.login.is_none() {
             let text = "Your nick is the name of your account: an administrator can rename it";
@@ -204,7 +204,7 @@ impl Translator {
         self.begin_attempt(device, Attempt { method, name, secret: secret.to_owned(), token });
     }
 
-    /// The one of a user's devices for passwords whose last login is the oldest.
+    /// The user's password device with the oldest last login.
     fn password_device(&self, state: &State, name: &str) -> DeviceId {
         let user = UserName::fold(name).ok().and_then(|name| state.user_named(&name));
         let devices = user.into_iter().flat_map(password_devices);

@@ -73,7 +73,8 @@ impl Translator {
         }
     }
 
-    /// Up to when the user has read, or 0. The caller tells the client.
+    /// The time up to which the user has read, or 0; `None` while a query is pending. The caller
+    /// must send it to the client.
     pub(super) fn read_time(&mut self, state: &State, id: ConversationId) -> Option<u64> {
         let has_only_notes = state.room(id).is_some_and(|room| room.row.last_at_ms == 0);
         let mut time = state.read_time(self.user, id);

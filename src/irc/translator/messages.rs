@@ -121,7 +121,7 @@ impl Translator {
         Ok(())
     }
 
-    /// The line that tells why a message was refused.
+    /// The error line for a refused message.
     pub(super) fn not_sent(&self, draft: &Draft, refusal: Refusal) -> Option<Line> {
         let (target, why) = (draft.target.as_str(), refusal.to_string());
         if let Some(id) = draft.body.refers_to.filter(|_| draft.body.kind == KIND_DELETION) {

@@ -1,6 +1,6 @@
 //! One IRC connection, sans-IO. The client's commands run one after the other, each as a list of
-//! steps. Everything that the client is to be told waits in one queue, which is written in order
-//! and only while the output buffer has room.
+//! steps. Updates for the client wait in one queue, which is written in order and only while the
+//! output buffer has room.
 
 mod changes;
 mod channels;
@@ -62,10 +62,10 @@ pub(crate) enum Action {
     ReadTime(UserId, ConversationId, u64),
 }
 
-/// The error is the line that tells the client why.
+/// A result whose error is the reply line for the client.
 type Refusable<T = ()> = Result<T, Line>;
 
-/// The one query that can be open.
+/// The state of the history query. At most one is open at a time.
 enum Reading {
     Idle,
     Asked,
@@ -95,14 +95,14 @@ pub(crate) struct Translator {
     sends: sends::SendWindow,
     multiline: Option<Box<multiline::Multiline>>,
     keepalive: keepalive::Keepalive,
-    /// The client sends nothing more.
+    /// The client has closed its side of the connection.
     input_ended: bool,
-    /// The last line is written.
+    /// The final `ERROR` line is in the output.
     closed: bool,
 }
 
 impl Translator {
-    /// `random` names the device of a user who registers.
+    /// `random` becomes the device ID if the client registers.
     pub(crate) fn new(server: Arc<str>, random: [u8; 16], now: Instant) -> Self {
         Self {
             out: Output::new(Arc::clone(&server)),
@@ -196,7 +196,7 @@ impl Translator {
         self.run_command(view) || self.check_sends(view.now) || self.check_keepalive(view.now)
     }
 
-    /// Notes that the session has sent everything up to this log index, and knows of nothing more.
+    /// Notes that the session has sent everything up to this log index, and has nothing pending.
     /// Returns whether that lets a command continue.
     pub(crate) fn on_caught_up(&mut self, index: u64, now: Instant) -> bool {
         self.keepalive.on_caught_up(index, now);
@@ -227,7 +227,8 @@ impl Translator {
         }
     }
 
-    /// The answer to a query. If it is `None`, the caller runs again when the answer is there.
+    /// The answer to a query. `None` starts the query, and the caller runs again once it is
+    /// answered.
     fn read(&mut self, query: Query) -> Option<QueryResult> {
         if let Reading::Answered(answer) = std::mem::replace(&mut self.reading, Reading::Idle) {
             return Some(answer);

@@ -12,14 +12,14 @@ use crate::irc::names;
 use crate::irc::numeric::*;
 use crate::limits;
 
-/// Most letters of one command that are looked at: each can be a log entry.
+/// Maximum number of mode letters processed per command: each can cause a log entry.
 const LETTERS: usize = 16;
 
 pub(super) fn ban_mask(name: &str) -> String {
     format!("{}!*@*", names::nick(name))
 }
 
-/// The user that a ban means: the nick of `bob!*@*`, or the ident of `*!*bob@host`.
+/// The user that a ban mask names: the nick of `bob!*@*`, or the ident of `*!*bob@host`.
 fn banned_nick(mask: &str) -> &str {
     let parts = mask.split(['!', '@']).take(2);
     parts.map(|part| part.trim_start_matches('*')).find(|part| !part.is_empty()).unwrap_or(mask)
@@ -101,7 +101,7 @@ impl Translator {
         self.reply(RPL_ENDOFBANLIST, &[channel], "End of the ban list");
     }
 
-    /// The signs before a member's nick.
+    /// The membership prefix of a nick: `@` for moderators, `+` for voice.
     pub(super) fn prefix(&self, member: &RoomMember) -> &'static str {
         match (member.role >= RoomRole::Moderator, member.voiced) {
             (true, true) if self.caps.has(Cap::MultiPrefix) => "@+",

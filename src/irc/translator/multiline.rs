@@ -17,7 +17,7 @@ pub(super) struct Multiline {
     is_notice: bool,
     text: String,
     lines: usize,
-    /// The first error. It is the answer at the end of the batch, of which nothing is sent then.
+    /// The first error. It is returned at the end of the batch, and the message is not sent.
     refusal: Option<Line>,
 }
 

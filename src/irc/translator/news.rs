@@ -53,7 +53,8 @@ impl Translator {
         }
     }
 
-    /// Writes the first item of the queue. It returns there if it is unfinished or needs a read.
+    /// Writes the first item of the queue. The item is put back if it is unfinished or needs a
+    /// read.
     pub(super) fn tell(&mut self, view: View<'_>, mut news: News) {
         let (state, mut is_done) = (view.state, true);
         match news {
@@ -98,7 +99,7 @@ impl Translator {
                 self.waiting = None;
             }
             ServerMsg::Ack(ack) => self.on_ack(view, &ack),
-            // Not a refusal: after one of those, some clients never try again.
+            // Closes the connection instead of refusing: some clients never retry a refused login.
             ServerMsg::Busy { retry_after_ms } if self.login.is_some() => {
                 let seconds = retry_after_ms.div_ceil(1000);
                 self.close(&format!("too many logins: try again in {seconds} s"));

@@ -40,7 +40,8 @@ impl Envelope<'_> {
 }
 
 impl Translator {
-    /// The channel or nick that a message of `sender` goes to; `None` if the client is not there.
+    /// The channel or nick that a message of `sender` goes to; `None` if the client is not in the
+    /// channel.
     pub(super) fn target(
         &self,
         state: &State,
@@ -87,7 +88,7 @@ impl Translator {
         Envelope { state, room, first_seq, nick, source, target, tags, privmsg, id }
     }
 
-    /// Fills the empty `lines` with those of the body that has this send number.
+    /// Renders the body with this send number into `lines`, which must be empty.
     pub(super) fn render(
         &mut self,
         to: &Envelope<'_>,

@@ -13,7 +13,8 @@ use crate::wire::message::{Ack, ClientMsg, ClusterState, MarkEntry, SendRun};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-/// Messages without an outcome, and their bytes, at which the client is no longer read.
+/// Limits for the number and bytes of messages without an outcome. At either limit, reading from
+/// the client pauses.
 const WINDOW: usize = 64;
 const WINDOW_BYTES: usize = 32 * 1024;
 /// Clients show a line as sent at once, so they are warned of one that waits longer than an
@@ -38,11 +39,11 @@ impl Unconfirmed {
 #[derive(Default)]
 pub(super) struct SendWindow {
     pub cluster: ClusterState,
-    /// The device's last number before this connection, and now.
+    /// The device's last send number before this connection. `last` is the current one.
     before: u64,
     last: u64,
     pending: VecDeque<Unconfirmed>,
-    /// The session has dropped messages, and gets all of them again at this time.
+    /// When to resend all pending messages, after the session has dropped some.
     resend: Option<Instant>,
     warned: bool,
 }
@@ -66,7 +67,7 @@ impl SendWindow {
         self.pending.len() >= WINDOW || bytes >= WINDOW_BYTES
     }
 
-    /// Whether no outcome is worth waiting for.
+    /// Whether nothing is pending, or the oldest message has waited for [`SETTLE_TIME`].
     pub(super) fn is_settled(&self, now: Instant) -> bool {
         self.pending.front().is_none_or(|oldest| now >= oldest.since + SETTLE_TIME)
     }
@@ -169,7 +170,7 @@ impl Translator {
             }
         };
         self.keepalive.has_news = true;
-        // Most clients report no read markers, but people read where they write.
+        // Most clients report no read markers, so sending a message marks the conversation as read.
         let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
         self.send(ClientMsg::Mark(vec![mark]));
         let run = Run {

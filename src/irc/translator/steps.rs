@@ -17,11 +17,11 @@ use std::time::{Duration, Instant};
 pub(super) const SETTLE_TIME: Duration = Duration::from_secs(1);
 /// The number of every request to the session, since only one is open at a time.
 pub(super) const REQUEST: u32 = 1;
-/// As the specification limits labels.
+/// The specification's limit for a label.
 const LABEL_BYTES: usize = 64;
 
 pub(super) enum Step {
-    /// Wait until the client was told the outcome of everything before.
+    /// Wait until the client has the outcomes of all earlier commands.
     Settle,
     Execute(Message),
     /// Make sure that the state knows the user with this nick, or end the command.

@@ -16,7 +16,7 @@ use crate::wire::message::ClientMsg;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-/// Most memberships that `WHO` with a mask looks at, since the state is locked meanwhile.
+/// Maximum number of memberships that `WHO` with a mask scans, since the state is locked meanwhile.
 const MASK_MEMBERSHIPS: usize = 2 * limits::ROOM_MEMBERS;
 
 /// An unfinished answer to `WHO`.

@@ -14,7 +14,7 @@ use crate::wire::message::{ClientMsg, Cursor};
 use std::ops::Bound;
 
 const VERSION: &str = concat!("rustchat-", env!("CARGO_PKG_VERSION"));
-/// Most tokens in one `RPL_ISUPPORT`.
+/// Maximum number of tokens in one `RPL_ISUPPORT`.
 const TOKENS_PER_LINE: usize = 13;
 const MOTD: [&str; 3] = [
     "- Messages are stored, and new members of a public room can read its history.",
@@ -50,7 +50,7 @@ impl Translator {
             return Some(all.filter_map(|id| Some((id, state.last_seq(id)?))).collect());
         }
         self.keepalive.confirms = true;
-        // Logins with the password change their device, so they share one position.
+        // Password logins rotate through several devices, which share one replay position.
         let shared = state.user(self.user).filter(|_| token.is_none());
         let devices = shared.into_iter().flat_map(password_devices).chain([self.device]);
         let positions = devices.filter_map(|id| Some(state.device(id)?.row.replayed));
@@ -70,7 +70,7 @@ impl Translator {
     }
 
     fn isupport(&mut self, state: &State) {
-        // With the name of another cluster.
+        // A nick may include the name of another cluster.
         let nick = 2 * UserName::MAX + 1;
         let (channel, topic) = (nick + 1, limits::TOPIC_BYTES);
         let network: String = state.meta().name.chars().filter(char::is_ascii_graphic).collect();

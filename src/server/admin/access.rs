@@ -87,8 +87,8 @@ pub(super) async fn unrecorded(
     }
 }
 
-/// Records a command when dropped: a caller that hangs up cancels the handler, but perhaps not the
-/// command.
+/// Records a command when dropped: a caller that hangs up cancels the handler, but the command may
+/// still take effect.
 struct Pending {
     ctx: Option<Arc<ServerContext>>,
     sender: Sender,
@@ -172,7 +172,7 @@ async fn check_role(
     is_valid.then_some(()).ok_or_else(|| AdminError::forbidden(why))
 }
 
-/// Waits until this server has applied what is committed, if a majority can tell.
+/// Waits until this server has applied what is committed, if a majority answers.
 pub(super) async fn catch_up(ctx: &ServerContext) {
     if ctx.status().leader.is_some() && ctx.node.read_barrier().await.is_err() {
         tracing::debug!("an operator is checked against what this server knows");

@@ -37,7 +37,7 @@ enum PolicyName {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct InviteRequest {
-    /// BLAKE3 of the code, in hexadecimal digits.
+    /// BLAKE3 of the code, in hexadecimal.
     code_hash: String,
     valid_s: u64,
 }
@@ -109,7 +109,7 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
     };
     let expires_at_ms = ctx.node.now_ms() + wanted.valid_s * 1000;
     let invitation = Invitation { code_hash, expires_at_ms, used: false };
-    // Apply uses the log's time, by which the invitation would have expired already.
+    // Apply uses the log's time. If that is too far ahead, the invitation is already expired.
     let ahead_s = ctx.status().log_ahead_s.filter(|ahead_s| *ahead_s >= wanted.valid_s);
     if let Some(ahead_s) = ahead_s {
         let text = format!(

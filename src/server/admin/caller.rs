@@ -35,7 +35,7 @@ pub(super) struct Account {
 /// The user that runs a program on this machine.
 pub(super) struct LocalUser {
     pub name: String,
-    /// It is root or the server's user, who can change the server's data anyway.
+    /// Whether it is root or the server's user, who can change the server's data anyway.
     pub is_ours: bool,
 }
 
@@ -67,7 +67,7 @@ impl Caller {
         if peer == own { Ipv4Addr::LOCALHOST.into() } else { peer }
     }
 
-    /// The user that runs the calling program, if the kernel tells. Blocks briefly.
+    /// The user that runs the calling program, if the kernel reports it. Blocks briefly.
     pub(super) fn local_user(&self) -> Option<LocalUser> {
         if !cfg!(target_os = "linux") {
             return Some(LocalUser { name: String::new(), is_ours: true });
@@ -142,7 +142,7 @@ impl Operator {
         self.0.mark_long();
     }
 
-    /// Names the command for the audit trail, as it is typed but without secrets.
+    /// Attaches the command line for the audit trail. It must contain no secrets.
     pub(super) fn ran(&self, command: &str, mut answer: Response) -> Response {
         answer.extensions_mut().insert(CommandLine(command.to_owned()));
         answer

@@ -13,8 +13,8 @@ use crate::server::shards::is_first_plan_due;
 use crate::wire::shard_status::{HolderView, ShardStatus};
 use std::time::{Duration, Instant};
 
-/// A server takes slots again this long after the last request to remove it, so an interrupted
-/// command leaves nothing to clean up.
+/// A server is assigned slots again this long after the last request to remove it, so an
+/// interrupted command leaves nothing to clean up.
 const LEASE_MS: u64 = 3 * 60 * 1000;
 /// One request waits this long for the copies, and then answers with the progress.
 const WAIT: Duration = Duration::from_secs(10);
@@ -80,7 +80,7 @@ async fn lease(ctx: &ServerContext, raft_id: u64, until_ms: u64) -> Result<(), A
     commit(ctx, &[Command::Shards(ShardCommand::Leave { raft_id, until_ms })], is_leaving).await
 }
 
-/// The slots of a server that is down of which no server that is up has a copy.
+/// The server's slots of which no running server has a copy.
 fn endangered(shards: &ShardStatus, node_id: u32) -> Slots {
     held_by(shards, node_id) - held(shards.up())
 }

@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 
 /// Maximum number of hooks in a cluster, so that their list fits into one answer.
 const HOOKS: usize = 2_000;
-/// Digits of an ID that name a hook.
+/// Minimum length of an ID prefix that selects a hook.
 const SHORT_ID: usize = 8;
 
 /// The JSON body of a command.
@@ -83,7 +83,7 @@ pub(super) async fn handle(
 ) -> Response {
     let command = match &wanted {
         HookRequest::Add(wanted) => format!("hook add {} --name {}", wanted.room, wanted.name),
-        // Longer than any name or ID, so it may hold the secret of a URL.
+        // Not recorded: it is longer than any name or ID, so it may contain a URL's secret.
         HookRequest::Revoke { hook } if hook.len() > 32 => "hook revoke".to_owned(),
         HookRequest::Revoke { hook } => format!("hook revoke {hook}"),
         HookRequest::AddBot { name, .. } => format!("bot add {name}"),
@@ -140,7 +140,7 @@ async fn add(ctx: &ServerContext, wanted: AddRequest) -> Result<Value, AdminErro
     Ok(json!({ "advice": advice, "base": base, "result": "done", "text": text }))
 }
 
-/// Checked before the bot is created, so that a mistake leaves none behind.
+/// Checked before the bot is created, so that a mistake leaves no unused bot.
 fn room_for_hook(chat: &Chat, name: &RoomName) -> Result<ConversationId, AdminError> {
     let refused = |why: Refusal| Err(AdminError::refused(format!("{name}: {why}")));
     match chat.room_named(name).map(|room| &room.row) {

@@ -26,7 +26,8 @@ pub(super) struct RevokeRequest {
     id: String,
 }
 
-/// The state drops an expired invitation only with the next log entry.
+/// The unused invitations that have not expired. The state drops expired ones only with the next
+/// log entry.
 fn open(chat: &Chat) -> impl Iterator<Item = &Invitation> {
     let now_ms = now_ms();
     chat.meta().invitations.iter().filter(move |one| !one.used && one.expires_at_ms > now_ms)

@@ -175,7 +175,7 @@ fn display_name(link: &Link) -> &str {
     if link.alias.is_empty() { &link.name } else { &link.alias }
 }
 
-/// The cluster that is meant, if it is known.
+/// The known cluster that `who` identifies.
 fn known_cluster(ctx: &ServerContext, who: &str) -> Result<ObserveCluster, AdminError> {
     let link = ctx.setup.state.read(|r| find(&r.state, who))?;
     let Link { cluster, name, key, address, .. } = link;

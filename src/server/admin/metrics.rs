@@ -95,8 +95,8 @@ fn flag(set: bool) -> f64 {
     if set { 1.0 } else { 0.0 }
 }
 
-/// Increases a counter to `now`. The source starts at 0 with each node, and a server may run
-/// several.
+/// Increases a counter to the total `now`. The source restarts at 0 with each Raft node, and one
+/// process may run several in turn.
 fn rise(name: &'static str, label: Option<(&'static str, &'static str)>, now: u64) {
     static SEEN: Mutex<BTreeMap<(&str, &str), u64>> = Mutex::new(BTreeMap::new());
     let counter = match label {

@@ -17,7 +17,7 @@ const RESUBMIT: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Deadline for the whole request.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Time for servers that start together to connect.
+/// Time allowed for servers that start together to connect to each other.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
 /// How often the state is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -34,7 +34,7 @@ pub(super) async fn current_node(state: &AdminState) -> Result<Arc<ServerContext
     Ok(ctx)
 }
 
-/// A new or just upgraded cluster raises its format in a moment, and many commands need it.
+/// Waits for a new or just upgraded cluster to raise its format, which many commands need.
 async fn wait_for_format(ctx: &ServerContext) {
     let end = Instant::now() + TIMEOUT;
     while ctx.setup.state.read(|r| r.state.meta().format) < FORMAT

@@ -132,8 +132,8 @@ async fn operator(
     }
 }
 
-/// Checks that the caller is the member with this node ID. Without TLS there is only its address to
-/// go by.
+/// Checks that the caller is the member with this node ID. Without TLS only its address can be
+/// checked.
 async fn server(
     ctx: &ServerContext,
     from: IpAddr,

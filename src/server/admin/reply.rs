@@ -40,7 +40,7 @@ impl AdminError {
         Self { code: StatusCode::BAD_REQUEST, result: "malformed", text: text.into() }
     }
 
-    /// Nothing has the name in the command.
+    /// The user, room or other object that the command names does not exist.
     pub fn missing(text: impl Into<String>) -> Self {
         Self { code: StatusCode::NOT_FOUND, result: "missing", text: text.into() }
     }

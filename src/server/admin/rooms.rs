@@ -1,5 +1,5 @@
-//! Lists rooms and their members, creates rooms and changes them, on commands from this machine. An
-//! administrator may do everything in every room.
+//! Lists rooms and their members, creates rooms and changes them. An administrator may do
+//! everything in every room.
 
 use super::caller::Operator;
 use super::propose::{commit, current_node};
@@ -29,7 +29,7 @@ use std::ops::Bound;
 pub(super) struct ListQuery {
     /// List the members of this room instead of all rooms.
     members: Option<String>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct CreateRequest {
     owner: Option<String>,
 }
 
-/// The settings that are given are changed.
+/// Omitted settings stay unchanged.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct SetRequest {
@@ -75,7 +75,7 @@ pub(super) struct SetRequest {
 pub(super) struct RoleRequest {
     room: String,
     user: String,
-    /// A word of [`role_word`].
+    /// A role as [`role_word`] spells it.
     role: String,
 }
 
@@ -414,7 +414,7 @@ pub(super) fn user_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> 
     user.ok_or_else(|| AdminError::missing(format!("there is no user {folded}")))
 }
 
-/// Finds a local user, a known one of another cluster, or the ID that stands for everybody there.
+/// Finds a local user, a known one of another cluster, or the ID for all of that cluster's users.
 fn guest_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
     let Some((user, alias)) = name.trim_start_matches('@').split_once('@') else {
         return user_named(chat, name);

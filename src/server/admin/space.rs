@@ -88,7 +88,7 @@ pub(super) async fn show_quotas(
     show(&state, "users", |chat| users(chat, only.name.as_deref())).await
 }
 
-/// The listed rows, and the number of all.
+/// The listed rows, and the total number of rows.
 type List = Result<(Vec<Value>, usize), AdminError>;
 
 async fn show(state: &AdminState, key: &str, list: impl FnOnce(&Chat) -> List) -> Response {
@@ -132,7 +132,7 @@ fn rooms(chat: &Chat, only: Option<&str>) -> List {
     Ok((rows.collect(), rooms.len()))
 }
 
-/// The age that applies to a room.
+/// The maximum age that applies to a room, in seconds.
 const fn age_of(chat: &Chat, own: Retention) -> u64 {
     if own.max_age_s == 0 { chat.meta().space.retention.max_age_s } else { own.max_age_s }
 }
@@ -164,7 +164,7 @@ fn own_retention(chat: &Chat, room: Option<ConversationId>) -> Retention {
     room.map_or(chat.meta().space.retention, |room| room.row.space.retention)
 }
 
-/// The number of changes of limits so far, if the cluster can have limits.
+/// How often the limits were changed. Fails until all servers support limits.
 fn settings(chat: &Chat) -> Result<u64, AdminError> {
     chat.check_admin_format().map_err(|why| AdminError::unavailable(why.to_string()))?;
     Ok(chat.meta().space.settings)

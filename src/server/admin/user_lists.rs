@@ -30,7 +30,7 @@ pub(super) struct ListQuery {
     devices: Option<String>,
     /// List the conversations and rooms of this user.
     conversations: Option<String>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     #[serde(default)]
     after: String,
 }
@@ -43,7 +43,7 @@ pub(super) async fn list(
     read(&state, |chat| listed(chat, &wanted)).await
 }
 
-/// Answers from the state, which has all that was committed before if a majority is up.
+/// Answers from the state after a quorum read or, without a majority, from what this server knows.
 pub(super) async fn read(
     state: &AdminState,
     look: impl FnOnce(&Chat) -> Result<Value, AdminError>,

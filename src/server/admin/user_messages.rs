@@ -1,5 +1,5 @@
 //! Finds a user's messages in the history, to export or delete them. Each request does a bounded
-//! part and says where the next one goes on.
+//! part and returns where the next one continues.
 
 use super::reply::AdminError;
 use super::user_lists::title;
@@ -33,7 +33,7 @@ const READ_BYTES: usize = 256 * 1024;
 /// A walk through all conversations in which a user may have written.
 struct Scan<'a> {
     ctx: &'a ServerContext,
-    /// The conversations that are left, each with the first and last seq that is left.
+    /// The remaining conversations, each with the first and last seq still to scan.
     left: VecDeque<(ConversationId, u64, u64)>,
     until: Instant,
     /// Some messages were lost, so their senders are unknown.
@@ -161,7 +161,7 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
     })
 }
 
-/// Disables a user, so that they write no more, and deletes a page of their messages.
+/// Disables a user, so that they cannot write, and deletes a page of their messages.
 pub(super) async fn erase(
     ctx: &ServerContext,
     user: UserId,
@@ -173,7 +173,7 @@ pub(super) async fn erase(
         None => Ok(()),
     })?;
     change(ctx, user, UserAction::Disable).await?;
-    // The state is ahead of the store, which must have the user's last messages.
+    // The state may be ahead of the store, and the scan must see the user's last messages.
     let current = ctx.node.read_barrier().await;
     current.map_err(|_| AdminError::unavailable("no majority answered in time"))?;
     let (mut scan, mut deleted, mut kept_in) = (Scan::new(ctx, user, after)?, 0, BTreeSet::new());

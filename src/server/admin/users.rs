@@ -148,7 +148,7 @@ async fn execute(ctx: &ServerContext, wanted: UserRequest) -> Result<Value, Admi
     Ok(json!({ "text": format!("{name} {text}") }))
 }
 
-/// The local user with a name as somebody typed it.
+/// Finds a local user by name, ignoring case.
 pub(super) fn named<'a>(chat: &'a Chat, name: &str) -> Result<&'a User, AdminError> {
     let name = UserName::fold(name).map_err(|why| AdminError::malformed(why.to_string()))?;
     let text = || format!("there is no user {name}; `rustchat user list` shows all");
@@ -170,7 +170,7 @@ pub(super) fn is_prefix(typed: &str, id: &str) -> bool {
     typed.len() >= SHORTEST_PREFIX && id.starts_with(&typed.to_ascii_lowercase())
 }
 
-/// The one valid device of a user with this label or start of its ID, or else all of them.
+/// The user's valid device with this label or ID prefix; all valid devices if `typed` is `None`.
 fn selected_devices(
     chat: &Chat,
     user: UserId,
@@ -207,7 +207,7 @@ pub(super) fn refused(chat: &Chat, refusal: Refusal) -> AdminError {
     }
 }
 
-/// Submits a command once all servers know its kind, until `outcome` finds its result.
+/// Submits a command until `outcome` finds its result. Fails unless all servers support it.
 pub(super) async fn submit(
     ctx: &ServerContext,
     command: AccountCommand,

@@ -1,4 +1,4 @@
-//! `POST /v1/verify`, and the questions that the verifying server asks the others.
+//! `POST /v1/verify`, and the requests that the verifying server sends to the others.
 
 use super::caller::{Caller, Operator};
 use super::peers;

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(60);
-/// Records of one user or address in a window, so that it cannot use up the budget.
+/// Maximum records per user or address in a window, so that one source cannot use up the budget.
 const PER_SOURCE: u32 = 10;
 /// Records that each window adds to the budget. A sustained flood thus writes about 10 MB a day.
 const REFILL: u32 = 30;
-/// Sources that are told apart in a window.
+/// Maximum number of sources tracked in a window.
 const SOURCES: usize = 4096;
 /// Sources that a summary names.
 const NAMED: usize = 5;

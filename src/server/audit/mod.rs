@@ -1,5 +1,5 @@
-//! The audit trail of one server: admin commands, logins and refusals. It is apart from the node's
-//! events, which anybody may read. Recording never waits for the disk.
+//! The audit trail of one server: admin commands, logins and refusals. It is separate from the
+//! node's events, which anybody may read. Recording never waits for the disk.
 
 mod files;
 mod flood;
@@ -20,7 +20,7 @@ use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 use tokio::time::{interval, sleep};
 
-/// Records in memory: more than the limits let through at once.
+/// Records kept in memory: more than the flood limits admit in one burst.
 const RECENT: usize = 4096;
 /// Records in one answer.
 const PAGE: usize = 2000;
@@ -29,11 +29,11 @@ const TEXT_CHARS: usize = 400;
 /// Logins and refusals that are listed at once, as when all clients of another server arrive.
 const LOGIN_BURST: u32 = 2000;
 const REFUSAL_BURST: u32 = 200;
-/// Pause after each write, so that a storm of logins takes few syncs.
+/// Pause after each write, so that a burst of logins needs few syncs.
 const WRITE_PAUSE: Duration = Duration::from_millis(250);
 
-/// Something to record. It must hold no secrets, and no names that belong to no account: people
-/// type passwords there.
+/// An event to record. It must contain no secrets, and no unknown user names: people mistakenly
+/// type passwords into the name field.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     kind: AuditKind,
@@ -212,7 +212,7 @@ pub(super) async fn run(ctx: Arc<ServerContext>) {
         if stops {
             return;
         }
-        // By the cluster's time, so that one wrong clock does not empty the trail.
+        // Uses the cluster's time, so that one wrong clock does not empty the trail.
         if ends_window && ctx.status().leader.is_some() {
             let (files, now) = (Arc::clone(&audit.files), ctx.node.now_ms().min(now_ms()));
             if let Ok(Err(error)) = spawn_blocking(move || files.expire(now)).await {

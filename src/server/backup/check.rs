@@ -90,8 +90,8 @@ impl Contents {
                     told.push(stored::parse_exports_key(&row.key).map_err(damaged)?);
                     self.exports.take(&row).map_err(damaged)?;
                 }
-                // For messages, the row of history before it implies this row. Exports are found
-                // only through it.
+                // The index row of messages is implied by the history row before it. Exports can be
+                // found only through their index row, so those are checked.
                 Table::HistoryIndex => indexed.extend(export_position(head, &row)?),
                 Table::SentIndex => {
                     let one = stored::decode_sent_index(&row.key, row.value).map_err(damaged)?;

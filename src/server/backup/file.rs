@@ -138,7 +138,7 @@ impl<R: Read> Reader<R> {
         if length > limits::BACKUP_PIECE {
             return Err(wrong("is too long"));
         }
-        // Grows with the bytes that are there, not to a length that may be damaged.
+        // Not preallocated, because the length may be damaged.
         let mut payload = Vec::new();
         (&mut self.from).take(length as u64).read_to_end(&mut payload)?;
         if payload.len() < length {

@@ -51,7 +51,7 @@ pub(crate) struct Header {
     pub generation: u64,
     /// The rolling hash of the state at that entry, in hexadecimal digits.
     pub hash: String,
-    /// Slots in which the cluster itself had lost messages.
+    /// Slots in which the cluster had already lost messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub incomplete_slots: Vec<Slot>,
     pub members: Vec<Member>,
@@ -78,7 +78,7 @@ pub(crate) struct Counts {
     pub devices: u64,
     /// Rows of history and of its indexes.
     pub history_rows: u64,
-    /// Notes of rooms included.
+    /// Includes the notes in rooms.
     pub messages: u64,
     /// Pieces in the file before this one.
     pub pieces: u64,
@@ -95,7 +95,7 @@ impl Header {
         !self.missing_slots.is_empty()
     }
 
-    /// The slots of which the backup has all that the cluster had.
+    /// The slots for which the backup has every message that the cluster had.
     pub(crate) fn slots(&self) -> Slots {
         !self.missing_slots.iter().copied().collect::<Slots>()
     }

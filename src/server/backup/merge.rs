@@ -29,7 +29,7 @@ const BUFFER: usize = 64 << 20;
 #[derive(Debug, Default)]
 struct Gaps(BTreeMap<(ConversationId, u64), u64>);
 
-/// Numbers of messages.
+/// How many messages a merge added, and how many are still missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Merged {
     pub added: u64,
@@ -117,8 +117,8 @@ impl Merge {
         Ok(Self { store, state, gaps, buffer: BTreeMap::new(), buffered: 0 })
     }
 
-    /// Checks that a backup shows an earlier moment of this server's log. In any other, the same
-    /// seqs may belong to other messages.
+    /// Checks that the backup is of an earlier position in this server's log. In any other backup,
+    /// the same seqs may belong to other messages.
     pub(crate) fn accepts(&self, head: &Header) -> Result<(), BackupError> {
         let (meta, cluster) = (self.state.meta(), ClusterId::parse(&head.cluster));
         let is_former = cluster.is_some_and(|cluster| meta.former.contains(&cluster));
@@ -245,7 +245,7 @@ fn rows_of(state: &mut State, entry: &Committed) -> Option<Vec<Row>> {
     Some(applied.writes.iter().flat_map(|write| stored::rows(entry.id.index, write)).collect())
 }
 
-/// Every entry on the disk of the only voter is committed.
+/// Applies the whole log: every entry on the disk of a sole voter is committed.
 fn apply_log(store: &Arc<dyn Store>) -> Result<State, StoreError> {
     wait(store.save_committed(store.bounds().last))?;
     let (_, state) = wait(catch_up(store, false))?;

@@ -26,7 +26,7 @@ const AHEAD_MS: u64 = 3600 * 1000;
 /// The cluster that a backup becomes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NewCluster {
-    /// A new ID, so that nobody takes the cluster for the old one.
+    /// A new ID, so that the cluster is not mistaken for the old one.
     pub id: ClusterId,
     pub name: String,
     /// Its only member.
@@ -74,7 +74,7 @@ pub(super) const fn is_small(row: &Row) -> bool {
     !matches!(row.table, Table::History | Table::SentIndex | Table::HistoryIndex | Table::Exports)
 }
 
-/// The servers of the old cluster are gone: the new one has all history that is left.
+/// Resets the shard map: the old servers are gone, and the new one holds all remaining history.
 fn collapse(state: &mut [Row], slots: Slots) -> Result<(), BackupError> {
     if let Some(row) = state.iter_mut().find(|row| row.table == Table::Shards)
         && let Write::Shards(mut shards) = stored::write_of(row).map_err(damaged)?
@@ -86,7 +86,7 @@ fn collapse(state: &mut [Row], slots: Slots) -> Result<(), BackupError> {
     Ok(())
 }
 
-/// A copy is made to look at old messages, which its retention would remove at once.
+/// Turns retention off in a copy, which is made to look at old messages.
 fn lift_retention(row: &mut Row) -> Result<(), BackupError> {
     let mut write = stored::write_of(row).map_err(damaged)?;
     match &mut write {

@@ -88,7 +88,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
         dir: None,
         founders: Default::default(),
         doubted: false,
-        // The commands of the tests raise it.
+        // The tests' commands raise the format.
         format: 1,
     };
     let machine = Box::new(Founder(replica));

@@ -82,7 +82,7 @@ impl LocalCluster for ServerContext {
 
     fn propose(&self, command: &Command) -> bool {
         let messages = match command {
-            // The import is pulled again later.
+            // The disks are full. The import is pulled again later.
             Command::Import(_) if self.node.room() != DiskRoom::Enough => return false,
             Command::Import(import) => import.items.len(),
             _ => 1,

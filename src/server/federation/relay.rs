@@ -22,13 +22,13 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::time::timeout;
 
-/// Time for a rejected guest to take its answer.
+/// Time for a rejected guest to read the answer.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Delay before a guest that is sent away reconnects, in milliseconds.
 const RETRY_AFTER_MS: u32 = 1_000;
 
 /// Relays a guest to its home cluster until it disconnects. Its device must sign `challenge`.
-/// `permit` is its permit until it has proved who it is.
+/// `permit` is held until the guest is authenticated.
 ///
 /// # Errors
 /// The connection to the guest or to its cluster is lost, or the guest sends an invalid message.

@@ -16,7 +16,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
-/// A server that dies during a backup holds up retention on the others for this long.
+/// How long a pin lasts without renewal. A server that dies during a backup delays retention on the
+/// others for this long.
 pub(super) const LEASE: Duration = Duration::from_secs(20);
 /// Snapshots and backups that may run in a cluster at once.
 const LEASES: usize = 256;
@@ -41,8 +42,8 @@ pub(crate) struct Holder {
     pub state: StateReader,
 }
 
-/// Number of messages that retention has cut off. It never falls, so of two states with the same
-/// number neither has cut off anything that the other has.
+/// Number of messages that retention has cut off. It never decreases, so two states with the same
+/// number have the same cuts.
 pub(super) fn removed(state: &State) -> u64 {
     state.histories().fold(0, |sum, (.., space)| sum.saturating_add(space.removed_upto))
 }
@@ -98,7 +99,7 @@ impl Holder {
         }
     }
 
-    /// A request that is dropped makes its server ask another holder.
+    /// Answers a request. If it is dropped unanswered, the requester asks another holder.
     async fn answer(&self, leases: &Leases, request: PeerRequest) {
         let Ok(asked) = ExportRequest::decode(request.payload.clone()) else { return };
         if asked.release {

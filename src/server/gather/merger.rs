@@ -46,7 +46,7 @@ pub(crate) trait Holders: Send + Sync {
 struct Cursor {
     slots: Slots,
     after: Option<ExportPlace>,
-    /// It also reads the rows that every server has, from this server's store.
+    /// The cursor also reads the rows that every server has, from this server's store.
     with_common: bool,
 }
 
@@ -73,7 +73,7 @@ impl<H: Holders> Merger<H> {
         self.advance(Cursor { slots: self.slots, after, with_common: true }).await
     }
 
-    /// The next page; `None` after the last. After an error the merger is of no use.
+    /// The next page; `None` after the last. The merger must not be used after an error.
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<Row>>, GatherError> {
         loop {
             self.cursors.sort_by_key(|cursor| std::cmp::Reverse(cursor.after));

@@ -5,7 +5,7 @@
 //! view       the state at one index, and pins on all servers that keep its history readable
 //! merger     the pages of several holders → one sequence in the order of the log
 //! holder     answers the requests of other servers
-//! snapshots  what a member gets that the log cannot bring up to date
+//! snapshots  the snapshot for a member that the log cannot bring up to date
 //! ```
 
 mod holder;

@@ -18,7 +18,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// Deadline for a page. Its holder may first have to apply the log.
 const PAGE_TIME: Duration = Duration::from_secs(15);
-/// Deadline for a lease, short enough that a silent server does not make the others' expire.
+/// Deadline for a lease, short enough that a silent server does not let the other leases expire.
 const LEASE_TIME: Duration = Duration::from_secs(3);
 
 pub(crate) struct View {
@@ -78,7 +78,8 @@ async fn renew(own: Holder, request: ExportRequest, ended: CancellationToken) {
     }
 }
 
-/// Asks the other servers if the history is sharded. Returns the highest applied index.
+/// If the history is sharded, sends the request to all other servers. Returns their highest applied
+/// index.
 async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
     if !own.state.read(|r| r.state.shards().is_sharded()) {
         return None;

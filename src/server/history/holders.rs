@@ -1,4 +1,4 @@
-//! Chooses which server is asked for history, and passes over those that are down or slow.
+//! Chooses which server is asked for history, and skips those that are down or slow.
 
 use crate::chat::shards::{ShardMap, Slot};
 use crate::raft::Topic;
@@ -26,7 +26,7 @@ const AVOID_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Urgency {
-    /// A client waits.
+    /// A client is waiting for the page.
     Page,
     Search,
     Copy,
@@ -40,7 +40,8 @@ impl Urgency {
         }
     }
 
-    /// Work of low priority may take long on a busy server. A dead one loses its connection.
+    /// Generous for low-priority work, which may take long on a busy server. A dead server is
+    /// detected by its connection.
     const fn deadline(self) -> Duration {
         Duration::from_secs(match self {
             Self::Page => 4,
@@ -97,8 +98,8 @@ impl Holders {
         lock(&self.timings).order(map, slot, up, Instant::now())
     }
 
-    /// The first answer that `accept` takes. The next server is asked when one fails or is late; a
-    /// late answer still counts.
+    /// The first answer for which `accept` returns a value. The next server is asked when one fails
+    /// or is late; a late answer still counts.
     pub(super) async fn ask_in_turn<T>(
         &self,
         servers: Vec<u32>,

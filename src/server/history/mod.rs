@@ -97,9 +97,9 @@ impl History {
         self.state.read(|r| r.state.shards().is_sharded())
     }
 
-    /// Like [`Store::history`], but the page may end earlier: go on after its last seq. It has no
-    /// gaps above what retention has cut off in this server's state on return. Stand-ins take the
-    /// place of messages of which all copies were lost; see [`is_lost`].
+    /// Like [`Store::history`], but the page may end earlier: continue after its last seq. It has
+    /// no gaps above the retention bound that this server's state has on return. Stand-ins replace
+    /// messages of which all copies were lost; see [`is_lost`].
     pub(crate) async fn page(
         &self,
         conversation: ConversationId,
@@ -163,8 +163,8 @@ impl History {
         Ok(Matches { runs: answer.matches, from: answer.searched_from, at_ms })
     }
 
-    /// Like [`Store::sent_index`]. The number does not tell the slot, so all servers are asked, and
-    /// `None` needs answers for all slots.
+    /// Like [`Store::sent_index`]. The slot cannot be derived from the number, so all servers are
+    /// asked, and `None` needs answers for all slots.
     pub(crate) async fn sent_index(
         &self,
         device: DeviceId,
@@ -239,7 +239,8 @@ impl History {
         }
     }
 
-    /// The first answer that `accept` takes, of this server if it holds the slot, or of another.
+    /// The first answer for which `accept` returns a value: from this server if it holds the slot,
+    /// otherwise from another holder.
     async fn read_slot<T>(
         &self,
         slot: Slot,
@@ -268,9 +269,9 @@ impl History {
     }
 }
 
-/// Reads stored values within one range from another server that holds its slot. They lack what is
-/// cut off or lost; there are none if that is all the rest. A holder whose values fail `is_whole`
-/// is passed over.
+/// Reads stored values within one range from another server that holds its slot. Messages that were
+/// cut off or lost are missing, so the result may be empty. A holder whose values fail `is_whole`
+/// is skipped.
 pub(crate) async fn copy_page(
     ctx: &ServerContext,
     conversation: ConversationId,

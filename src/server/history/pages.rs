@@ -15,7 +15,7 @@ use crate::wire::stored;
 const LOST_SENDER: u64 = u64::MAX;
 const LOST_NAME: &str = "(lost)";
 
-/// Whether a run stands for messages of which all copies were lost.
+/// Whether a run is a stand-in for messages of which all copies were lost.
 #[must_use]
 pub(crate) const fn is_lost(run: &Run) -> bool {
     run.group == Group::MAX && run.sender.number == LOST_SENDER
@@ -118,7 +118,8 @@ impl History {
         let lost = Run {
             sender: UserId { cluster, number: LOST_SENDER },
             sender_name: LOST_NAME.to_owned(),
-            // The device of retention's placeholders would tell clients to drop all before them.
+            // Not the device ID of retention's placeholders, which makes clients drop all earlier
+            // messages.
             device: DeviceId(removed.device.0.map(|byte| !byte)),
             ..removed
         };

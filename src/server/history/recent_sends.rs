@@ -1,6 +1,6 @@
-//! Remembers the places of the latest messages, whichever server stores them. A client that lost
-//! its server sends its last messages again, and gets no further acknowledgement before theirs.
-//! That must not depend on their holder, which may be the lost server.
+//! Remembers the conversation and seq of the latest messages, whichever server stores them. A
+//! client that lost its server sends its last messages again, and later acknowledgements wait for
+//! theirs. So their lookup must not depend on their holder, which may be the lost server.
 
 use crate::chat::ids::{DeviceId, Group};
 use crate::chat::write::{SentIndex, Write};
@@ -8,7 +8,7 @@ use crate::server::context::lock;
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
-/// Runs that are remembered: 1 MiB, and seconds of a busy cluster.
+/// Number of remembered runs: 1 MiB, or some seconds of traffic in a busy cluster.
 const RUNS: usize = 16_384;
 
 #[derive(Debug, Default)]

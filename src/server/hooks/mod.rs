@@ -44,7 +44,7 @@ struct Hooks {
     requests: Semaphore,
     /// One permit for each byte.
     bodies: Semaphore,
-    /// One permit, since parsed JSON takes many times the memory of its text.
+    /// One permit, since parsed JSON needs many times the memory of its text.
     parser: Arc<Semaphore>,
     posts: Semaphore,
     rounds: Mutex<Rounds>,
@@ -70,7 +70,7 @@ impl Slot {
 
 /// Serves webhooks until the server stops.
 pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, tasks: TaskTracker) {
-    // Not the clients' slots, so that a flood here keeps nobody from logging in.
+    // Separate from the clients' slots, so that a flood here cannot block logins.
     let fair = PendingLogins::default();
     let spare = Arc::new(Semaphore::new(SPARE_CONNECTIONS));
     let stop = ctx.stop.clone();

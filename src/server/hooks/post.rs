@@ -94,7 +94,8 @@ async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
     }
 }
 
-/// Whether apply would drop the post. Submitting it would push another one out of the hook's memory.
+/// Whether apply would drop the post. Submitting it would evict another one from the hook's recent
+/// posts.
 fn is_copy(ctx: &ServerContext, post: &HookPost) -> bool {
     let now_ms = ctx.node.now_ms();
     ctx.setup.state.read(|r| {

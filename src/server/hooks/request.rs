@@ -17,7 +17,7 @@ use tokio::sync::{Notify, SemaphorePermit};
 const BODY_BYTES: usize = 4 * 1024 * 1024;
 const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
 
-/// Posts what the request says. Notifies `admitted` once its URL is found valid.
+/// Posts the request's message. Notifies `admitted` once its URL is found valid.
 pub(super) async fn handle(
     hooks: &Hooks,
     request: Request<Incoming>,
@@ -75,7 +75,7 @@ fn window(query: &str) -> Result<Option<Duration>, Rejection> {
     window.filter(|window| *window <= LONGEST_WINDOW).map(Some).ok_or(Rejection::Window)
 }
 
-/// Reads and parses the body. The permit stands for its memory.
+/// Reads and parses the body. The permit accounts for its memory.
 async fn read<'a>(
     hooks: &'a Hooks,
     body: &mut Incoming,

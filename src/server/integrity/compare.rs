@@ -26,7 +26,7 @@ type Answers = BTreeMap<u32, Digests>;
 /// `None` is the part that all servers have.
 type Disputes = BTreeMap<Option<Slot>, BTreeMap<u32, String>>;
 
-/// Compares the servers at the marked entry `index`, and tells each its result.
+/// Compares the servers at the marked entry `index`, and sends each its result.
 pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64) -> Verification {
     let result = |id: &u32| (*id, NodeResult { id: id.to_string(), ..NodeResult::default() });
     let mut results: Results = node_ids.iter().map(result).collect();

@@ -1,4 +1,4 @@
-//! Hashes one server's data for `verify`. The state is hashed while apply stands at a marked log
+//! Hashes one server's data for `verify`. The state is hashed while apply is paused at a marked log
 //! entry, so all servers hash the same state, whatever the load. The history is read afterwards.
 
 use super::{Check, set_diverged};
@@ -56,12 +56,12 @@ pub(crate) struct Digests {
     pub parts: BTreeMap<String, String>,
     /// Stored rows that were read.
     pub rows: u64,
-    /// Of a sharded history: a hash for each slot that the server held all the time.
+    /// Of a sharded history: a hash for each slot that the server held throughout the read.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub slots: BTreeMap<Slot, String>,
 }
 
-/// A hash of rows in any order, since each kind of store has its own.
+/// An order-independent hash of rows, since each kind of store has its own order.
 #[derive(Default)]
 struct RowSum(u128);
 
@@ -138,7 +138,7 @@ async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, 
     let removals = ctx.setup.state.read(|r| Removals::of(&r.state));
     let (own, shards) = (Holder::of(ctx), ctx.setup.state.read(|r| r.state.shards().clone()));
     let everywhere = if shards.is_sharded() { Slots::NONE } else { Slots::ALL };
-    // The holders of a slot that was lost may have different remains of it.
+    // The holders of a lost slot may have different parts of it.
     let mut held = own.held().await - everywhere - shards.incomplete;
     let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
     let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));

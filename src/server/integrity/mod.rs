@@ -56,13 +56,13 @@ impl Integrity {
         index: u64,
         apply: impl FnOnce() -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
-        // The state may be half changed then. None of that is stored.
+        // A panic may leave the state half changed. None of that is stored.
         catch_unwind(AssertUnwindSafe(apply)).unwrap_or_else(|_| {
             Err(self.poisoned(format!("entry {index} of the log hits a bug in this program")))
         })
     }
 
-    /// The entry is quarantined, and apply goes on.
+    /// Notes that the entry was quarantined, so that apply continues.
     pub(super) fn clear_poison(&self) {
         lock(&self.0).poison = None;
     }
@@ -79,7 +79,7 @@ impl Integrity {
     }
 }
 
-/// Notes the result of a check: in what the data differs, if it does.
+/// Records the result of a check: the parts in which the data differs, if any.
 fn set_diverged(ctx: &ServerContext, check: Check, parts: Option<String>) {
     let text = parts.map(|parts| format!("this server's data differs from the others': {parts}"));
     let mut found = lock(&ctx.setup.state.integrity().0);

@@ -1,4 +1,4 @@
-//! Joins a translator and a session, sans-IO. The session produces only while the translator has
+//! Connects a translator and a session, sans-IO. The session produces only while the translator has
 //! room, so a slow IRC client falls behind and is served from the store like any other.
 
 use crate::chat::event::Event;

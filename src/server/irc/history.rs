@@ -83,7 +83,8 @@ fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, u64)
     state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
 }
 
-/// The user is not a member, so nothing but a note about them is returned.
+/// The latest note about the user's invitation or departure. Nothing else is returned, because the
+/// user is not a member.
 async fn own_note(
     history: &History,
     state: &StateReader,
@@ -149,7 +150,7 @@ impl Readable<'_> {
         // ranges may be on servers that are down.
         let (mut low, mut high, mut probe) = (self.first - 1, self.last, self.last);
         while low < high {
-            // A message that is not in the store yet is new.
+            // A message that is not in the store yet counts as too late.
             match self.runs(probe, probe).await?.first() {
                 Some((run, index)) if is_early(run.at_ms, *index) => low = probe,
                 _ => high = probe - 1,

@@ -58,7 +58,7 @@ pub(super) async fn accept(
     accept_for(gateway, ctx, listener, tasks).await;
 }
 
-/// Where IRC clients connect, as far as this server's settings tell, and a user's tokens.
+/// Where IRC clients connect, according to this server's settings, and a user's tokens.
 pub(super) fn access(ctx: &ServerContext, user: UserId) -> IrcAccess {
     let tokens = ctx.setup.state.read(|r| {
         let rows = r.state.devices_of(user).map(|device| &device.row);

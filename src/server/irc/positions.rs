@@ -1,5 +1,5 @@
-//! Replicates how far IRC devices have received, and up to when their users have read. Both only
-//! move forward, so submitting them again is safe.
+//! Replicates the replay positions of IRC devices and the read times of their users. Both only move
+//! forward, so submitting them again is safe.
 
 use crate::chat::command::{AccountCommand, Command};
 use crate::chat::ids::{ConversationId, DeviceId, UserId};

@@ -32,7 +32,7 @@ struct IrcTask {
     writer: WriteHalf,
     /// The translator's query.
     reading: Option<BoxFuture<'static, Result<QueryResult, StoreError>>>,
-    /// TLS may hold bytes that it has taken.
+    /// The TLS layer may have buffered bytes that need a flush.
     unflushed: bool,
     /// When the client last accepted bytes, and when the output was last empty.
     taken: Instant,
@@ -50,7 +50,7 @@ pub(super) async fn serve(
     let ended = task.run().await;
     drop(task.driver.permits.before_login.take());
     if let Some(device) = task.driver.device {
-        // The client may be back at once, at another server.
+        // Submitted now, because the client may reconnect to another server at once.
         task.gateway.positions.submit_of(&task.ctx, device);
     }
     ended?;
@@ -134,7 +134,7 @@ impl IrcTask {
         }
     }
 
-    /// Fails if the client takes nothing, or next to nothing.
+    /// The next deadline. Fails if the client has stopped reading, or reads too slowly.
     fn next_tick(&self) -> io::Result<Instant> {
         let stuck =
             (self.taken + limits::CLIENT_WRITE_TIMEOUT).min(self.drained + limits::CLIENT_SLOW);

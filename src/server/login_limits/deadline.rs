@@ -31,7 +31,7 @@ impl LoginDeadline {
         }
     }
 
-    /// When the time is over if the client stays silent; `None` while the server works.
+    /// The deadline if the client stays silent; `None` while the server works.
     #[must_use]
     pub(super) fn deadline(&self) -> Option<Instant> {
         self.since.map(|since| since + self.left)
@@ -57,7 +57,7 @@ mod tests {
         assert_eq!(owed.deadline(), Some(answered + limits::LOGIN_STEP_TIME / 2));
     }
 
-    /// A client that sends something now and then gets no more time in all.
+    /// A client that sends something now and then gets no more time in total.
     #[test]
     fn no_sequence_of_frames_exceeds_the_deadline() {
         seeds(200, |rng| {

@@ -1,5 +1,5 @@
 //! A bounded queue that serves origins round robin and limits how many items each may have. When it
-//! is full, an origin with few items takes the place of an item of the origin with most. Sans-IO.
+//! is full, an origin with few items evicts an item of the origin with the most. Sans-IO.
 
 use super::origin::Origin;
 use std::collections::VecDeque;

@@ -1,5 +1,5 @@
-//! Hashes passwords with Argon2id, one at a time on a low-priority thread, so that a storm of
-//! logins cannot take the processor from Raft. Delays logins after failed attempts.
+//! Hashes passwords with Argon2id, one at a time on a low-priority thread, so that a burst of
+//! logins cannot starve Raft of processor time. Delays logins after failed attempts.
 
 use super::fair_queue::FairQueue;
 use super::origin::Origin;
@@ -267,7 +267,7 @@ struct FailedAttempts {
 }
 
 /// Failed logins per name and address. They cause delays, never a ban, and never for the name
-/// alone: a stranger cannot lock a user out.
+/// alone: an attacker cannot lock a user out.
 #[derive(Debug, Default)]
 pub(crate) struct Throttle {
     failed: BTreeMap<(String, Origin), FailedAttempts>,

@@ -10,8 +10,8 @@ use crate::server::login_limits::origin::Origin;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// A connection keeps its slot for this long against its own origin, and against origins that hold
-/// at least half as many.
+/// For this long, a connection cannot be evicted by its own origin, or by origins that hold at
+/// least half as many slots.
 pub(super) const MIN_HOLD: Duration = Duration::from_secs(1);
 
 /// The number of a slot. It rises with each connection.
@@ -29,7 +29,7 @@ struct Slot<T> {
 pub(super) enum Admission<T> {
     /// The connection has a slot.
     Admitted(Ticket),
-    /// The connection has the slot of this one, which must be disconnected.
+    /// The connection gets the slot of this holder, which must be disconnected.
     Evicts(Ticket, T),
     /// There is no slot.
     Full,
@@ -129,9 +129,10 @@ impl<T> Slots<T> {
     ) -> Option<Ticket> {
         let mut waiting = self.held.get(&origin)?.iter().filter(|(_, place)| place.client_turn);
         let (ticket, place) = waiting.next()?;
-        // Even with the new connection its origin holds less than half. With a lower threshold,
-        // origins that connect many clients at once, as after the loss of a server, would evict
-        // each other's nearly complete handshakes, and hardly any would succeed.
+        // Evict at once only if the new connection's origin would still hold less than half as many
+        // slots. With a lower threshold, origins that connect many clients at once, as after the
+        // loss of a server, would evict each other's nearly complete handshakes, and hardly any
+        // would succeed.
         let richer = 2 * (own + 1) < holds;
         let had_its_chance = now.saturating_duration_since(place.since) > MIN_HOLD;
         (richer || had_its_chance).then_some(*ticket)

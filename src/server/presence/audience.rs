@@ -10,7 +10,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Conversations that are looked at in one read of the state.
+/// Conversations scanned in one read of the state.
 const PAGE: usize = 256;
 
 /// The audience from one page of a user's conversations.

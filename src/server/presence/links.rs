@@ -1,5 +1,5 @@
-//! Who is online in linked clusters. Their servers are asked between pulls; only the leader pulls,
-//! and tells the others of its own cluster.
+//! Presence of users in linked clusters. The leader requests it between pulls, and forwards it to
+//! the other servers of this cluster.
 
 use super::readers;
 use crate::chat::ids::UserId;
@@ -20,8 +20,8 @@ fn contacts(state: &State, link: &Link) -> BTreeSet<UserId> {
     members.filter(|user| state.is_local(*user)).collect()
 }
 
-/// Who is writing to which user of the other cluster. Only in direct conversations: that cluster
-/// takes each pair for one.
+/// Pairs of a local writer and a reader in the other cluster. Covers only direct conversations,
+/// because that cluster interprets each pair as one.
 fn writing_to(state: &State, link: &Link, writers: Vec<Writer>) -> BTreeSet<(UserId, UserId)> {
     let is_direct =
         |(id, user): &Writer| state.is_local(*user) && state.conversation(*id).is_some();
@@ -32,7 +32,8 @@ fn writing_to(state: &State, link: &Link, writers: Vec<Writer>) -> BTreeSet<(Use
     pairs.filter(|(_, reader)| link.owns(*reader)).take(limits::LINK_PRESENCE).collect()
 }
 
-/// Answers another cluster: who is online and who is writing, of those who talk with its users.
+/// The presence to report to another cluster, limited to local users who have conversations with
+/// its users.
 #[must_use]
 pub(crate) fn for_link(ctx: &ServerContext, link: &Link) -> LinkPresence {
     let (now, state) = (Instant::now(), &ctx.setup.state);

@@ -1,8 +1,8 @@
-//! Who is online and who is writing. None of it is stored or in the log.
+//! Presence: which users are online, and which are writing. None of it is stored or in the log.
 //!
 //! ```text
 //! session ── enter, write ──→ Roster ⇄ the Rosters of the other servers, linked clusters
-//!                               └→ audience → hub → the sessions of those whom it concerns
+//!                               └→ audience → hub → the sessions of the users concerned
 //! ```
 
 mod audience;
@@ -30,7 +30,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Instant;
 use tokio::sync::Notify;
 
-/// Who is online, as this server knows it. Cheap to clone.
+/// This server's view of presence. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Presence {
     shared: Arc<PresenceState>,
@@ -49,7 +49,7 @@ struct PresenceState {
     to_servers: AtomicU64,
 }
 
-/// Where messages about who is online are sent.
+/// The recipients of presence messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Receiver {
     Clients,
@@ -93,8 +93,8 @@ impl Presence {
         users.map(|user| (user, roster.is_online(user))).collect()
     }
 
-    /// How many members of a larger room are online; `None` if they are yet to be counted. Then all
-    /// of them are told soon.
+    /// How many members of a larger room are online; `None` if they are yet to be counted. The
+    /// count is then sent to all members soon.
     #[must_use]
     pub(crate) fn count(&self, room: ConversationId) -> Option<u32> {
         self.rooms().get(room)
@@ -123,7 +123,7 @@ pub(crate) struct VisibleSession {
 }
 
 impl VisibleSession {
-    /// Ends it at once, because the user does not want to be seen any more.
+    /// Shows the user as offline without the usual delay, because they chose to be invisible.
     pub(crate) fn hide(mut self) {
         self.lingers = false;
     }

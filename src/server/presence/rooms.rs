@@ -1,5 +1,5 @@
-//! How many members of the larger rooms are online. Each room is counted now and then, and only
-//! after a member has come or gone. Sans-IO.
+//! How many members of the larger rooms are online. Counts are rate-limited, and made only after a
+//! member came online or went offline. Sans-IO.
 
 use crate::chat::ids::ConversationId;
 use crate::limits;
@@ -28,7 +28,7 @@ impl RoomCounts {
         known.online
     }
 
-    /// Handles that a member came online or went offline.
+    /// Notes that a member came online or went offline.
     pub(super) fn on_changed(&mut self, room: ConversationId) {
         self.rooms.entry(room).or_default().changed = true;
     }
@@ -38,7 +38,7 @@ impl RoomCounts {
     pub(super) fn due(&mut self, now: Instant) -> Vec<ConversationId> {
         let is_recent = |at: Instant| now.duration_since(at) < limits::ROOM_ONLINE_INTERVAL;
         let is_recent = |room: &RoomCount| room.at.is_some_and(is_recent);
-        // Rooms in which nobody is online take no memory for long.
+        // Forget rooms in which nobody is online.
         self.rooms.retain(|_, room| room.changed || room.online != Some(0) || is_recent(room));
         let due = self.rooms.iter().filter(|(_, room)| room.changed && !is_recent(room));
         due.map(|(id, _)| *id).collect()

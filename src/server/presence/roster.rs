@@ -1,10 +1,10 @@
-//! Who is online in the whole cluster, sans-IO. Each server tells the others who is connected to
-//! it: first the whole list, then what has changed, in at most one message a second.
+//! Tracks the online users of the whole cluster, sans-IO. Each server sends the others its
+//! connected users: first the whole list, then what has changed, in at most one message a second.
 //!
 //! Messages may be lost or repeated. Each one that completes a change has the checksum of the whole
-//! list, and without changes the checksum is sent now and then. A server whose copy has another one
-//! requests the whole list again. When a server is gone, its list counts for a little longer: most
-//! of its clients connect to others meanwhile.
+//! list, and without changes the checksum is sent periodically. A server whose copy has a different
+//! checksum requests the whole list again. When a server disconnects, its list stays valid for a
+//! short time: most of its clients connect to others meanwhile.
 
 use crate::chat::ids::UserId;
 use crate::limits;
@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::time::Instant;
 
-/// Stands for this server, where others have their node ID.
+/// Used in place of a node ID for this server.
 const OWN: u32 = 0;
 
 /// Users, with the checksum of all of them.
@@ -68,7 +68,7 @@ struct Server {
     ready: Instant,
     /// Without changes, the next message is sent at this time.
     check: Instant,
-    /// Set without a connection: its list counts until then.
+    /// Set while disconnected: its list stays valid until then.
     gone: Option<Instant>,
 }
 
@@ -139,19 +139,19 @@ impl Server {
     }
 }
 
-/// Who is online, and what the other servers and the sessions are still to be told.
+/// The online users, and the changes not yet sent to the other servers and the sessions.
 #[derive(Debug, Default)]
 pub(super) struct Roster {
     /// The users who are online here. The leader has those of linked clusters, too.
     own: BTreeMap<UserId, Reason>,
-    /// The same users, as the other servers are told.
+    /// The same users, as the list that is sent to the other servers.
     list: UserList,
     servers: BTreeMap<u32, Server>,
     /// Users whose state differs from what the sessions were last told.
     changed: BTreeSet<UserId>,
     /// Until when somebody counts as writing.
     writing: BTreeMap<Writer, Instant>,
-    /// Writers of whom the sessions were not told.
+    /// Writers not yet reported to the sessions.
     writers: BTreeSet<Writer>,
     /// When to check for expired entries next.
     sweep: Option<Instant>,
@@ -164,7 +164,7 @@ impl Roster {
         self.list.users.contains(&user) || lists.any(|list| list.users.contains(&user))
     }
 
-    /// Whether the user is online at another server than this one.
+    /// Whether the user is online at any server other than `than`.
     fn is_elsewhere(&self, user: UserId, than: u32) -> bool {
         let mut others = self.servers.iter().filter(|(node_id, _)| **node_id != than);
         (than != OWN && self.list.users.contains(&user))
@@ -215,7 +215,7 @@ impl Roster {
         self.on_changed(user, OWN);
     }
 
-    /// Handles that a user came online at a server, or went offline there.
+    /// Notes that a user came online or went offline at a server.
     fn on_changed(&mut self, user: UserId, node_id: u32) {
         // Two changes cancel out.
         if !self.is_elsewhere(user, node_id) && !self.changed.remove(&user) {
@@ -223,7 +223,7 @@ impl Roster {
         }
     }
 
-    /// Somebody who is connected here, or a user of a linked cluster, is writing.
+    /// Notes that a user who is connected here, or a user of a linked cluster, is writing.
     pub(super) fn write(&mut self, writer: Writer, now: Instant) {
         for server in self.servers.values_mut() {
             if server.writers.len() < limits::PRESENCE_WRITERS {
@@ -240,7 +240,6 @@ impl Roster {
         }
     }
 
-    /// Everybody who is writing.
     pub(super) fn writing(&self) -> impl Iterator<Item = Writer> {
         self.writing.keys().copied()
     }

@@ -25,7 +25,7 @@ struct Server {
     roster: Option<Roster>,
     /// The user of each visible session.
     sessions: Vec<UserId>,
-    /// Who is online, as the sessions were told.
+    /// The online users, as reported to the sessions.
     told: BTreeSet<UserId>,
 }
 
@@ -94,7 +94,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Lets a server send what is due, and its sessions hear the news.
+    /// Lets a server send what is due, and update its sessions.
     fn tick(&mut self, node_id: u32) {
         let (connected, now) = (self.connected(node_id), self.now);
         let Some(server) = self.servers.get_mut(&node_id) else { return };

@@ -1,4 +1,4 @@
-//! Rolls back an entry that cannot be applied, and finds the commands that are to blame.
+//! Rolls back an entry that cannot be applied, and finds the commands that fail.
 
 use super::quarantine::Case;
 use super::{Replica, audiences};
@@ -63,7 +63,7 @@ struct Cleaned {
     left_out: BTreeSet<String>,
 }
 
-/// `None` if the entry needs a newer program, or fails only at times.
+/// `None` if the entry needs a newer program, or does not fail reproducibly.
 fn clean(state: &State, mut entry: Committed) -> Option<Cleaned> {
     let (mut commands, mut left_out) = (Vec::new(), BTreeSet::new());
     for item in std::mem::take(&mut entry.items) {
@@ -102,7 +102,8 @@ fn try_apply(state: &State, entry: &Committed, commands: &[Command]) -> Option<V
     catch_unwind(AssertUnwindSafe(apply)).ok()
 }
 
-/// Names a sender, whose client repeats the command until its device is revoked.
+/// Describes a failing command. A send names its device, because the client repeats it until the
+/// device is revoked.
 fn describe(state: &State, command: &Command) -> String {
     if let Command::Send(send) = command
         && let Some(user) = state.device(send.device).and_then(|own| state.user(own.row.user))

@@ -12,14 +12,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
 
-/// A majority waits this long for the other voters: one with another program may apply the entry.
+/// A majority waits this long for the other voters: one that runs another version may be able to
+/// apply the entry.
 const GRACE: Duration = Duration::from_secs(10);
-/// For this time after a quarantine it waits only for connected ones: clients repeat commands.
+/// For this long after a quarantine, only connected voters are waited for, because clients repeat
+/// the failing commands.
 const REPEATS: Duration = Duration::from_secs(60);
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// An entry at which apply waits.
+/// A poison entry at which apply waits for the other servers' agreement.
 pub(in crate::server) struct Case {
     pub(super) index: u64,
     /// The rolling hash after the entry without the commands that fail.

@@ -1,6 +1,6 @@
 //! Decides what a search reads next, and in which order its results are sent.
 //!
-//! The search always reads on in the conversation that has the newest message not yet searched. A
+//! The search always continues in the conversation that has the newest message not yet searched. A
 //! result is sent once nothing newer can follow.
 
 use super::{Reader, SearchOrder};
@@ -18,13 +18,13 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-/// Conversations that are listed at a time: the state waits meanwhile.
+/// Conversations listed in one read of the state, during which apply waits.
 const LISTED: usize = 1024;
 
 /// A conversation with messages that have not been searched.
 #[derive(Clone, Copy, Debug)]
 struct SearchCursor {
-    /// Seq of the last one of them.
+    /// Seq of the last unsearched message.
     to: u64,
     /// Number of messages to search next.
     step: u64,
@@ -42,9 +42,10 @@ pub(in crate::server) struct Finder {
     state: StateReader,
     /// Keyed by an upper bound of the time of their unsearched messages.
     places: BTreeMap<(u64, ConversationId), SearchCursor>,
-    /// Results that wait, the newest first.
+    /// Results not sent yet, the newest first.
     found: Vec<Run>,
-    /// Results that were sent. An edited message is found there and where its edits are.
+    /// Results that were sent, for deduplication: an edited message is found both at its own seq
+    /// and through its edits.
     sent: BTreeSet<(ConversationId, u64)>,
     /// Number of results that may still be sent.
     left: usize,
@@ -73,7 +74,8 @@ impl Finder {
         self.searched
     }
 
-    /// All later messages were searched, in milliseconds of UNIX time; 0 if unknown.
+    /// The time back to which all messages were searched, in milliseconds of UNIX time; 0 if
+    /// unknown.
     pub(in crate::server) fn back_to_ms(&self) -> u64 {
         self.newest().map_or(0, |(at_ms, ..)| if at_ms == u64::MAX { 0 } else { at_ms })
     }

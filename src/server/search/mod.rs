@@ -1,5 +1,5 @@
-//! Searches of sessions. Each runs on threads of its own with the lowest priority, because it reads
-//! as fast as the processor allows.
+//! Runs the sessions' searches. Each runs on threads of its own with the lowest priority, because
+//! it reads as fast as the processor allows.
 
 mod finder;
 mod reader;
@@ -24,9 +24,9 @@ use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::timeout;
 
-/// Frames that wait for the client, and one for the end.
+/// Capacity of the channel to the client. One slot is reserved for the final message.
 const FRAMES: usize = 4;
-/// A search ends if its client takes no frame for this long, so that others can search.
+/// A search ends if its client reads no frame for this long, so that others can search.
 const CLIENT_TIME: Duration = Duration::from_secs(10);
 
 /// What to look for, and for whom.
@@ -36,7 +36,7 @@ pub(crate) struct SearchOrder {
     pub request: u32,
     /// Only conversations of this user are searched.
     pub user: UserId,
-    /// The client knows rooms; else it is told of none.
+    /// The client supports rooms; otherwise rooms are not searched.
     pub rooms: bool,
     /// The client has the feature `ACCOUNTS`; else it gets older refusals.
     pub knows_accounts: bool,
@@ -48,7 +48,7 @@ pub(crate) struct SearchOrder {
     pub after_ms: u64,
     /// Committed before this time.
     pub before_ms: u64,
-    /// The most messages to return.
+    /// Maximum number of messages to return.
     pub limit: usize,
 }
 
@@ -113,7 +113,7 @@ struct Search {
 enum Stop {
     /// The client has ended it, or is gone.
     Unwanted,
-    /// The client takes no frames.
+    /// The client has stopped reading.
     Stuck,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the history for a search, from threads that are not the runtime's.
+//! Reads the history for a search, from threads outside the tokio runtime.
 
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{KIND_EDIT, KIND_TEXT, Run};

@@ -1,5 +1,5 @@
 //! Tracks what a session has pushed in each conversation. New messages are pushed as they arrive.
-//! After a gap, messages are read from the store, page by page, as fast as the client takes them.
+//! After a gap, messages are read from the store, page by page, as fast as the client reads them.
 //! Sans-IO.
 
 use crate::chat::ids::{ConversationId, DeviceId, UserId};
@@ -46,15 +46,15 @@ struct ConversationScan {
 pub(super) struct Delivery {
     user: UserId,
     device: DeviceId,
-    /// The client knows rooms; else they are left out.
+    /// The client supports rooms; otherwise they are left out.
     with_rooms: bool,
     have: BTreeMap<ConversationId, u64>,
     positions: BTreeMap<ConversationId, Position>,
     /// Conversations with messages that were not pushed.
     lagging: BTreeSet<ConversationId>,
-    /// Those of them whose next page is not in the store yet.
+    /// Lagging conversations whose next page is not in the store yet.
     unwritten: BTreeSet<ConversationId>,
-    /// Those whose next page is on servers that do not answer.
+    /// Lagging conversations whose next page is on servers that do not answer.
     unreachable: BTreeSet<ConversationId>,
     /// The conversation whose page is being read. `turn` is where the round robin continues.
     reading: Option<ConversationId>,
@@ -142,8 +142,7 @@ impl Delivery {
         self.place(id, have, last);
     }
 
-    /// Returns the seq from which on messages of the room are pushed. Somebody who is only invited
-    /// gets none.
+    /// Returns the first seq of the room to push. A user who is only invited gets no messages.
     fn look_at_room(&mut self, listed: ListedRoom<'_>) -> u64 {
         let (row, member) = (&listed.room.row, listed.member);
         if !member.role.is_present() {
@@ -178,8 +177,8 @@ impl Delivery {
         }
     }
 
-    /// Handles a changed room. Returns the seq from which on messages are pushed if the client must
-    /// be told of the room now; the listing will tell it otherwise.
+    /// Handles a changed room. Returns the first seq to push if the room must be sent to the client
+    /// now; `None` if the listing will cover it, or the client need not know.
     pub(super) fn on_room(&mut self, listed: ListedRoom<'_>, is_own_role: bool) -> Option<u64> {
         let (id, member) = (listed.id(), listed.member);
         let is_listed_later = |scan: &ConversationScan| scan.after.is_none_or(|after| after < id);
@@ -192,7 +191,7 @@ impl Delivery {
             return concerns.then_some(listed.room.row.last_seq + 1);
         }
         let first = member.since.saturating_sub(1);
-        // The messages from the joining on follow as events.
+        // Messages since the user joined follow as events.
         let echo = if listed.room.row.original.is_some() { u64::MAX } else { first };
         let fresh = Position { sent: first, last: first, echo };
         let place = self.positions.entry(id).or_insert(fresh);

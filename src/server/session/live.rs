@@ -74,7 +74,7 @@ impl Session {
         }
     }
 
-    /// Lets messages flow, since the client knows its conversations.
+    /// Enters the live phase, once the client has the list of its conversations.
     fn ready(&mut self, account: Account, delivery: Delivery, now: Instant) {
         let Account { device, epoch, .. } = account;
         let (last, unplaced, index, cursor) = self.setup.state.read(|r| {
@@ -162,8 +162,8 @@ impl Session {
         if runs.iter().any(bad) {
             return self.reject("a run has an invalid group or number");
         }
-        // In an older format, changes would be stored as ordinary messages, and get another meaning
-        // after the upgrade.
+        // In an older format, edits, deletions and reactions would be stored as ordinary messages,
+        // and get another meaning after the upgrade.
         let has_changes = runs.iter().any(|run| run.bodies.iter().any(Body::is_change));
         if has_changes && self.setup.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
             let (refusal, text) = (Refusal::NoEditsYet, Refusal::NoEditsYet.to_string());

@@ -46,7 +46,7 @@ pub(super) enum Attempt {
 #[derive(Debug)]
 pub(super) struct TokenProof {
     name: String,
-    /// Of the token.
+    /// The hash of the token.
     hash: blake3::Hash,
     /// Made with the device's key, if it has one.
     signature: Bytes,
@@ -182,7 +182,7 @@ impl Session {
         }));
     }
 
-    /// The features that a welcome has now.
+    /// The feature flags that a welcome would have now.
     fn features(&self) -> u64 {
         let (cluster, former, format) = self.setup.state.read(|r| {
             let meta = r.state.meta();

@@ -89,7 +89,7 @@ enum Phase {
         account: Account,
         delivery: Box<Delivery>,
     },
-    /// Messages flow.
+    /// Sends and receives messages.
     Live(Box<Live>),
     Closed,
 }
@@ -122,7 +122,7 @@ struct Account {
     epoch: u64,
 }
 
-/// The data of a session whose messages flow.
+/// The data of a session in [`Phase::Live`].
 #[derive(Debug)]
 struct Live {
     account: Account,
@@ -134,7 +134,7 @@ struct Live {
     look_again: Option<Instant>,
     /// Pages that were not in the store yet are read again after this time.
     read_again: Option<Instant>,
-    /// The same for pages whose holders did not answer.
+    /// Pages whose holders did not answer are read again after this time.
     ask_holders_again: Option<Instant>,
 }
 
@@ -164,19 +164,19 @@ pub(crate) struct Session {
     /// Set if another cluster relays the client, which must then be a device of this user.
     relayed_for: Option<UserId>,
     cluster: ClusterState,
-    /// Requests without an answer, and those of them that wait for the log.
+    /// Number of unanswered requests. `changes` has those that wait for the log.
     requests: usize,
     changes: BTreeMap<ChangeId, PendingChange>,
-    /// The client knows rooms; else it is told of none.
+    /// The client supports rooms; otherwise none are sent to it.
     knows_rooms: bool,
-    /// The client knows edits, deletions and reactions; else it gets them as texts.
+    /// The client supports edits, deletions and reactions; otherwise it gets them as texts.
     knows_edits: bool,
     /// The client knows the refusals about disabled accounts and quotas.
     knows_accounts: bool,
     /// The name in the login that is in progress.
     claimed_name: Option<UserName>,
     logins: Vec<LoginAttempt>,
-    /// Feature bits that the client was told.
+    /// Feature flags last sent to the client.
     told_features: u64,
     /// The cluster's ID and generation in the welcome.
     told_identity: Option<(ClusterId, u64)>,

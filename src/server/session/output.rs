@@ -37,7 +37,7 @@ pub(crate) enum Output {
     Search(SearchOrder),
     /// End the search with this request number, if it runs.
     StopSearch(u32),
-    /// Whether to pass on news about who is online, with [`Session::on_presence`].
+    /// Whether to pass on presence updates, with [`Session::on_presence`].
     WatchPresence(bool),
     /// Whether others may see that this user is online.
     Show(UserId, bool),

@@ -438,7 +438,8 @@ fn joined(a: OutcomeRun, b: OutcomeRun) -> Option<OutcomeRun> {
     (same && follows).then_some(OutcomeRun { count, ..a })
 }
 
-/// The outcomes of the messages in `from..=to` that another cluster has not posted in its room.
+/// The outcomes of the messages in `from..=to` that were sent to a room of another cluster, and
+/// have no seq there: they are still pending, or were refused.
 #[must_use]
 pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
     let part = |u: &Unplaced| {

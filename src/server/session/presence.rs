@@ -1,5 +1,5 @@
-//! What a session tells its client about other users: who is online and who is writing, at most
-//! once a second. Also handles what the client shares of its own user.
+//! A session's presence updates: sends its client which users are online or writing, at most once a
+//! second. Also handles what the client shares about its own user.
 
 use super::{Account, Output, Phase, Session};
 use crate::chat::ids::UserId;
@@ -9,10 +9,10 @@ use crate::wire::message::{ConversationInfo, PresenceNews, ServerMsg};
 use crate::wire::presence::Writer;
 use std::time::Instant;
 
-/// What the client wants to know, and what it is still to be told.
+/// The client's presence settings, and the updates not yet sent to it.
 #[derive(Debug)]
 pub(super) struct PresenceFeed {
-    /// The client wants to be told.
+    /// The client has subscribed to presence updates.
     wanted: bool,
     /// The user may be seen by others.
     visible: bool,
@@ -45,7 +45,7 @@ impl PresenceFeed {
 }
 
 impl Session {
-    /// Handles what the user wants to share and to know.
+    /// Sets whether the user is visible, and whether the client gets presence updates.
     pub(super) fn on_set_presence(&mut self, own: Account, visible: bool, others: bool) {
         if std::mem::replace(&mut self.presence.visible, visible) != visible {
             self.out.push(Output::Show(own.user, visible));
@@ -74,13 +74,13 @@ impl Session {
         }
     }
 
-    /// Handles news about others.
+    /// Handles presence updates about other users.
     pub(crate) fn on_presence(&mut self, news: PresenceNews, now: Instant) {
         self.presence.add(news);
         self.send_presence(now);
     }
 
-    /// Tells the client with its next news which members of these conversations are online.
+    /// Adds the presence of these conversations' members to the next update.
     pub(super) fn note_members(&mut self, infos: &[ConversationInfo]) {
         if !self.presence.wanted {
             return;
@@ -101,7 +101,7 @@ impl Session {
         self.presence.add(PresenceNews { rooms, ..PresenceNews::default() });
     }
 
-    /// Tells the client with its next news which of these users are online.
+    /// Adds the presence of these users to the next update.
     pub(super) fn note_users(&mut self, users: impl Iterator<Item = UserId>) {
         if !self.presence.wanted {
             return;
@@ -109,13 +109,13 @@ impl Session {
         let own = self.phase.account().map(|account| account.user);
         let mut users = self.setup.presence.look_up(users.filter(|user| Some(*user) != own));
         if !matches!(self.phase, Phase::Live(_)) {
-            // At first, everybody is offline for the client.
+            // A client initially assumes that all users are offline.
             users.retain(|_, online| *online);
         }
         self.presence.add(PresenceNews { users, ..PresenceNews::default() });
     }
 
-    /// Sends the first news, even if nobody is online.
+    /// Sends the first update, even if nobody is online.
     pub(super) fn begin_presence(&mut self, now: Instant) {
         if self.presence.wanted {
             self.presence.news.get_or_insert_default();

@@ -166,7 +166,7 @@ async fn verify(
     may_try(ctx, peer, name)?;
     barrier(ctx).await?;
     let known = ctx.setup.state.read(|r| r.state.user_named(name).cloned());
-    // Bots have no password.
+    // The bot of a webhook has no password.
     let hash =
         known.as_ref().map(|user| user.password_hash.clone()).filter(|hash| !hash.is_empty());
     let right = is_right(ctx, peer, password, hash).await?;
@@ -250,8 +250,8 @@ fn placeholder(state: &StateReader, conversation: ConversationId, seqs: (u64, u6
     placeholders(cluster, conversation, seqs, at_ms)
 }
 
-/// The outcome of a message that retention has removed. It was committed; its place is exact only
-/// if the device's later removed messages directly followed it.
+/// The outcome of a message that retention has removed. It was committed; its seq is exact only if
+/// the device's later removed messages directly followed it.
 fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
     let last = state.read(|r| Some(r.state.sent(device, 0)?.space.last_removed))?;
     let first_seq = last.seq.saturating_sub(last.number.checked_sub(number)?).max(1);

@@ -158,8 +158,8 @@ pub(super) fn describe(
     let own = room.member(user);
     let counts = own.filter(|own| own.role.is_present());
     let members = room.members().iter().filter(|m| m.role.is_present());
-    // Of a copy, only the members in this cluster are known. A user who was removed from a private
-    // room is told of the removal, not of the others.
+    // In a copy of another cluster's room, only local members are known. A user who was removed
+    // from a private room learns of the removal, but gets no member list.
     let is_whole = room.shares_markers() && row.original.is_none();
     let is_shown = with_members && is_whole && room.is_visible_to(user);
     let members = members.filter(|_| is_shown);
@@ -193,7 +193,7 @@ pub(super) fn describe(
     }
 }
 
-/// Sets the seq from which on messages are pushed.
+/// Sets the first seq that is pushed.
 pub(super) fn with_start(mut info: ConversationInfo, pushed_from: u64) -> ConversationInfo {
     if let Some(room) = &mut info.room {
         room.pushed_from = pushed_from;

@@ -1,4 +1,4 @@
-//! A session's searches: checks what to look for. [`crate::server::search`] then does it.
+//! Validates a session's search requests. [`crate::server::search`] runs them.
 
 use super::{Output, Session};
 use crate::chat::ids::{ConversationId, UserId};

@@ -35,7 +35,7 @@ use tokio::time::{sleep_until, timeout};
 
 /// Frames or deliveries that are handled in a row before the socket is written again.
 const BATCH: usize = 16;
-/// Time for a disconnected client to take its last message.
+/// Time for a disconnected client to read its last message.
 pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 500;
@@ -244,7 +244,7 @@ impl SessionTask {
         Ok(())
     }
 
-    /// A frame that has begun cannot be completed while nothing is read, so its deadline is
+    /// Tracks pauses in reading. A partial frame cannot be completed during one, so its deadline is
     /// extended.
     fn note_reading(&mut self, room: bool) {
         if !room {
@@ -254,7 +254,7 @@ impl SessionTask {
         }
     }
 
-    /// When to disconnect a client that takes nothing, or next to nothing.
+    /// When to disconnect a client that has stopped reading, or reads too slowly.
     fn stuck_at(&self) -> Instant {
         let nothing = self.taken + limits::CLIENT_WRITE_TIMEOUT;
         self.unread.map_or(nothing, |since| nothing.min(since + limits::CLIENT_SLOW))

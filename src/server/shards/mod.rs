@@ -31,7 +31,7 @@ use tokio::sync::watch;
 
 /// How often the members are asked, and the map is checked for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// The sizes take a pass over all conversations, during which apply waits.
+/// How long the slot sizes are cached. Computing them scans all conversations, and blocks apply.
 const SIZES_MAX_AGE: Duration = Duration::from_secs(1);
 
 /// This server's part in sharding, for status and metrics.
@@ -56,7 +56,8 @@ impl Shards {
         *self.settings.borrow()
     }
 
-    /// Bytes of messages in each slot, as if all of a conversation had the same size.
+    /// Bytes of messages in each slot, assuming that all messages of a conversation have the same
+    /// size.
     pub(crate) fn sizes(&self) -> [u64; SLOTS] {
         let mut known = lock(&self.sizes);
         known.take_if(|(at, _)| at.elapsed() > SIZES_MAX_AGE);

@@ -1,6 +1,6 @@
 //! Copies the slots that this server shall hold, and drops those that were released. One task does
-//! both in turn, so a slot that is wanted again while it is dropped is copied afterwards. No
-//! progress is stored but the map: both steps can be repeated.
+//! both in turn, so a slot that is wanted again while it is dropped is copied afterwards. Only the
+//! map records progress: both steps can be repeated.
 
 use super::{POLL_INTERVAL, submit};
 use crate::chat::ids::ConversationId;
@@ -24,7 +24,7 @@ const PAGE_BYTES: usize = 256 << 10;
 const STEP_COST: u64 = 512;
 /// Dropping is this many times faster than copying, since it only reads the messages.
 const DROP_SPEEDUP: u64 = 8;
-/// Copied slots are reported this often: each report takes a sync and a log entry.
+/// Copied slots are reported this often: each report costs a sync and a log entry.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// When to try again if the disk was too full to free the space of dropped messages.
 const RECLAIM_RETRY: Duration = Duration::from_secs(60);
@@ -167,7 +167,7 @@ impl Mover<'_> {
     async fn drop_others(&mut self, kept: Slots) -> Result<(), StoreError> {
         let Some(all) = self.ranges_in(!kept - self.dropped).await else { return Ok(()) };
         let store = &*self.ctx.store;
-        // Else a crash could leave a state by which this server still holds them.
+        // Sync first, or after a crash the state could still list the dropped slots as held.
         store.persist().await?;
         for (slot, ranges) in all {
             for (id, (mut from, to)) in ranges {

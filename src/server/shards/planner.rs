@@ -44,7 +44,7 @@ pub(super) fn next(
     (!chosen.is_empty()).then_some(ShardCommand::Plan { version, copies, servers })
 }
 
-/// The members that belong into the map, as they are now.
+/// The members that belong in the map, with their current capacity and availability.
 fn servers(map: &ShardMap, survey: &Survey, repair_after: Duration) -> Vec<Holder> {
     let up = map.servers.iter().filter(|server| survey.has_answered(server.raft_id));
     let orphaned = up.fold(Slots::ALL, |rest, server| rest - server.held - server.wanted);

@@ -9,8 +9,8 @@ use crate::chat::shards::{Holder, SLOTS, Slot, Slots};
 use crate::raft::node_id_of;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Costs of a slot that a server does not hold, and of one that it was not meant to. Each exceeds
-/// the sum of all smaller ones.
+/// Costs of assigning a slot to a server that does not hold it, and to one that the current plan
+/// does not assign it to. Each exceeds the sum of all smaller ones.
 const NOT_HELD: i64 = 1 << 50;
 const NOT_WANTED: i64 = 1 << 38;
 /// Scores are multiplied by this, so that sums of them are exact.
@@ -32,7 +32,7 @@ pub(super) fn assign(servers: &[Holder], copies: usize) -> Vec<Slots> {
     all.into_iter().map(|one| one.slots).collect()
 }
 
-/// Whether the servers are meant to have exactly their shares already.
+/// Whether the current plan already gives each server exactly its share.
 pub(super) fn fits(servers: &[Holder], copies: usize) -> bool {
     let shares = shares(servers, copies.min(servers.len()));
     servers.iter().map(|server| server.wanted.len()).eq(shares)
@@ -64,8 +64,8 @@ fn cost(server: &Holder, slot: Slot) -> i64 {
         + i64::from(!server.wanted.contains(slot)) * NOT_WANTED
 }
 
-/// How many slots each server gets: by capacity, and at most all. With Webster's method, which this
-/// is, no server gets more because another one was added.
+/// How many slots each server gets: by capacity, and at most all. This is Webster's method, so no
+/// server gets more because another one was added.
 fn shares(servers: &[Holder], copies: usize) -> Vec<u32> {
     let mut shares = vec![0_u32; servers.len()];
     for _ in 0..copies * SLOTS {

@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// The other servers keep their logs for at least this long.
+/// How often the history is synced. The other servers cannot purge their logs until then.
 const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Syncs a sharded history, so that the others may purge their logs. Runs until the store fails.
@@ -78,8 +78,9 @@ pub(super) async fn run(ctx: &ServerContext) {
     }
 }
 
-/// One round. It takes the applied membership, which is not older than the map that was read
-/// before: a removal that is not committed may be undone, but its copies would be forgotten.
+/// Runs one round of the survey. Uses the applied membership, which is not older than the map that
+/// was read before: an uncommitted removal may be undone, but the server's copies would already be
+/// forgotten.
 pub(super) async fn ask(ctx: &ServerContext, survey: &mut Survey) {
     let Membership { configs, members } =
         Membership::decode(ctx.store.checkpoint().membership).unwrap_or_default();
@@ -97,7 +98,8 @@ pub(super) async fn ask(ctx: &ServerContext, survey: &mut Survey) {
     survey.on_round(members, &answers, own.applied, Instant::now());
 }
 
-/// Entries after `applied` may belong to a later map.
+/// Keeps the log for the slowest holder. Entries after `applied` are always kept, because they may
+/// belong to a later map.
 fn keep_log(ctx: &ServerContext, map: &ShardMap, survey: &Survey, applied: u64) {
     let slowest = survey.slowest_keeper(map, ctx.store.identity().raft_id);
     let upto = slowest.map_or(applied, |(index, _)| index.min(applied));

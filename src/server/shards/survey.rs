@@ -1,5 +1,5 @@
-//! What this server knows of the members: who answers, how far they are, and since when the others
-//! are silent. Without I/O.
+//! Tracks the members: which ones answer, how far they have applied, and how long they have been
+//! stalled. Sans-IO.
 
 use crate::chat::shards::ShardMap;
 use crate::wire::peer::progress::Progress;
@@ -22,7 +22,7 @@ pub(super) struct Member {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Survey {
-    /// By Raft ID, with this server.
+    /// By Raft ID, including this server.
     pub members: BTreeMap<u64, Member>,
     /// This server's applied index in the last round.
     applied: Option<u64>,
@@ -70,8 +70,8 @@ impl Survey {
         self.answers().map(|answer| answer.copies).max().unwrap_or(1)
     }
 
-    /// Whether a cluster of this many running servers should begin to shard. Not before the settings
-    /// of all voters are known.
+    /// Whether a cluster of this many running servers should begin to shard. False until the
+    /// settings of all voters are known.
     pub(super) fn calls_for_shards(&self, servers: usize) -> bool {
         let mut voters = self.members.values().filter(|member| member.is_voter).peekable();
         let is_known = voters.peek().is_some() && voters.all(|voter| voter.answer.is_some());

@@ -17,8 +17,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const MESSAGES_PER_COMMAND: u64 = 100_000;
 /// Bytes read from a conversation at a time. Each one in a command has such a page in memory.
 const PAGE_BYTES: usize = 32 << 10;
-/// A conversation is cut once a message is too old by a hundredth of the age, or by this many
-/// milliseconds. Else each message would get a log entry of its own.
+/// A conversation is cut once a message exceeds the age limit by 1 %, or by this many milliseconds
+/// if that is less. Otherwise each message would need its own log entry.
 const AGE_SLACK_MS: u64 = 3_600_000;
 /// For the same reason, a cut by size frees the limit divided by this.
 const SIZE_SLACK: u64 = 20;
@@ -39,7 +39,7 @@ impl Limits {
         Self { version: space.version, retention: space.retention, bytes: space.bytes, histories }
     }
 
-    /// Leaves out the sizes, for the time in which the counts are too high.
+    /// Drops the size limits, for use while the byte counts may be too high.
     pub(super) fn keep_only_ages(&mut self) {
         self.retention.max_bytes = 0;
         self.histories.iter_mut().for_each(|(.., own)| own.retention.max_bytes = 0);
@@ -72,7 +72,7 @@ const fn excess(bytes: u64, max_bytes: u64) -> u64 {
 #[derive(Clone, Copy)]
 struct Message {
     place: LastRemoved,
-    /// `None` if no device counts it.
+    /// The device whose byte count includes it, if any.
     device: Option<DeviceId>,
     bytes: u64,
     is_note: bool,
@@ -92,7 +92,8 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
     })
 }
 
-/// Reads for one plan. A slot that cannot be read is tried only once, since that takes long.
+/// Reads the history for one plan. An unreadable slot is tried only once, since each attempt is
+/// slow.
 struct Reader<'a> {
     history: &'a dyn Pages,
     unreachable: Slots,

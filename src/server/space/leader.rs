@@ -41,7 +41,7 @@ struct Leader<'a> {
     ctx: &'a ServerContext,
     planner: Planner,
     recount_at: Instant,
-    /// The [`losses`] at this server's last count.
+    /// The value of [`losses`] at this server's last count.
     counted_losses: Option<u64>,
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 const HOUR: Duration = Duration::from_secs(3600);
-/// A scrub rewrites the whole history.
+/// Time between scrubs. Long, because each one rewrites the whole history.
 const INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// The log is purged at most once a minute, and may need two rounds.
 const PURGE_TIME: Duration = Duration::from_secs(150);
@@ -40,7 +40,7 @@ pub(super) async fn daily(ctx: &ServerContext) {
             Ok(()) => scrubbed = (space.version, space.deletions),
             Err(error) => {
                 tracing::warn!(%error, "removed text may still be in this server's files");
-                // The purge follows by itself.
+                // A pending log purge completes without another scrub.
                 pause = if matches!(error, ScrubError::LogNeeded) { INTERVAL } else { HOUR };
             }
         }

@@ -39,7 +39,7 @@ pub(super) fn deletions(run: &Run) -> u64 {
 pub(super) struct Sizes(pub BTreeMap<ConversationId, Size>);
 
 impl Sizes {
-    /// Reads the messages since the count, and lowers the bytes in `limits` to what is certain.
+    /// Reads the messages since the count, and lowers the bytes in `limits` to their lower bounds.
     pub(super) async fn lower(
         &mut self,
         history: &dyn Pages,

@@ -1,4 +1,4 @@
-//! Which cluster a command means, which name it gets, and how room is made for it.
+//! Looking up clusters, choosing their aliases, and evicting discovered ones.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Password hashes, growing delays, and a flood of logins that keeps nobody out.
+//! Password hashes, growing delays, and a flood of logins that blocks no other client.
 
 use super::*;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};

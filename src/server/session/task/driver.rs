@@ -22,7 +22,7 @@ use std::time::Instant;
 pub(crate) struct Driver {
     ctx: Arc<ServerContext>,
     peer: SocketAddr,
-    /// The protocol, for the audit log.
+    /// The protocol, for the audit trail.
     via: &'static str,
     pub mailbox: Mailbox,
     pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
@@ -130,7 +130,7 @@ impl Driver {
         }
         let messages = match command {
             Command::Send(_) if busy => return true,
-            // The server took it before the disks were full; the client sends it again.
+            // The session accepted it before the disks filled up; the client sends it again.
             Command::Send(_) if self.ctx.node.room() != DiskRoom::Enough => {
                 session.on_submit_failed(command, SubmitError::Busy, Instant::now());
                 return true;

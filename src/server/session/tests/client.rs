@@ -30,7 +30,7 @@ pub(super) struct Client {
     pushed: BTreeMap<ConversationId, u64>,
     /// Older clients do not know rooms.
     pub knows_rooms: bool,
-    /// The rooms that this connection has told of, and whether the user is in them.
+    /// The rooms announced on this connection, and whether the user is in them.
     pub rooms: BTreeMap<ConversationId, bool>,
     /// Requests without an answer.
     pub asked: BTreeSet<u32>,

@@ -1,4 +1,4 @@
-//! What a client is told about others, and what it may share.
+//! The presence updates that a client gets, and what it may share.
 
 use super::login::{hello, let_in, register, server, welcomed_after};
 use super::reads::talk;
@@ -42,7 +42,7 @@ fn told(outputs: &[Output]) -> Vec<&PresenceNews> {
     news.collect()
 }
 
-/// News that this user came online or went offline.
+/// An update that this user came online or went offline.
 fn change(number: u64, online: bool) -> PresenceNews {
     PresenceNews { users: [(user(number), online)].into(), ..PresenceNews::default() }
 }

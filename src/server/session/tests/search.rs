@@ -90,7 +90,7 @@ fn with_last_texts(mut runs: Vec<Run>) -> Vec<Run> {
     runs
 }
 
-/// What reading the whole history gives.
+/// The results expected from a scan of the whole history.
 struct Expected {
     results: Vec<Run>,
     /// The times of the messages never fall. They may where messages come from other clusters.
@@ -301,7 +301,7 @@ fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
             let (history, state) = (server.history.clone(), server.state.clone());
             searches.start(history, state, everything(user(2)))
         };
-        // More than may wait for a client that takes nothing.
+        // The results exceed what is buffered for a client that does not read.
         let mut running: Vec<_> = (0..limits::SEARCHES).map(|_| start().unwrap()).collect();
         assert!(start().is_none());
         let mut frames = running.pop().unwrap();

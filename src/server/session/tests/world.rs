@@ -433,7 +433,7 @@ impl<'a> World<'a> {
         values.into_iter().flat_map(|(_, value)| decode_runs(value).unwrap().0).collect()
     }
 
-    /// Members have each message from their joining on. Others have none from their leaving on.
+    /// Members have every message since they joined. Former members have none since they left.
     fn check_room(&self, client: &Client, room: &RoomState) {
         let (id, user) = (room.row.id, client.user.unwrap());
         let runs = self.history(id, room.row.last_seq);
@@ -460,9 +460,9 @@ impl<'a> World<'a> {
     }
 }
 
-/// Checks that a client has all messages from the first one on that it has. Earlier ones are not
-/// pushed if the user had read them before the device logged in. Neither are notes before own
-/// messages, which count as read.
+/// Checks that a client has all messages after its first one. Earlier ones are not pushed if the
+/// user had read them before the device logged in. Neither are notes before own messages, which
+/// count as read.
 fn assert_same(client: &Client, id: ConversationId, runs: &[Run], since: u64) {
     let seen = client.seen.get(&id).into_iter().flat_map(|seen| seen.range(since..));
     let seen: Vec<(u64, (DeviceId, u64))> = seen.map(|(seq, message)| (*seq, *message)).collect();
