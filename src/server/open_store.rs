@@ -102,7 +102,7 @@ async fn move_documents_aside(place: &DatabaseLocation) -> Result<(), StoreError
     if let Some(to) =
         mongo::move_aside(&DatabaseLocation { cluster: None, ..place.clone() }).await?
     {
-        tracing::warn!(to, "moved the old data aside; joining anew");
+        tracing::warn!(to, "moved the old data aside; joining as a new member");
     }
     Ok(())
 }
@@ -127,7 +127,7 @@ fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool)
 
 fn move_aside(dir: &Path) -> Result<(), ServeError> {
     let moved = embedded::move_aside(dir).map_err(|why| explained(dir, why))?;
-    tracing::warn!(to = %moved.to.display(), "moved the old data aside; joining anew");
+    tracing::warn!(to = %moved.to.display(), "moved the old data aside; joining as a new member");
     Ok(())
 }
 

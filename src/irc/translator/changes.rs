@@ -165,7 +165,7 @@ impl Translator {
         }
         self.rooms.insert(room.row.id, Channel::Hidden);
         let part = Line::new(&names::source(&self.nick), "PART").param(&names::channel(room));
-        self.out.reply(part.text("hidden until you reconnect; KICK yourself to leave for good"));
+        self.out.reply(part.text("hidden until you reconnect; KICK yourself to leave the room"));
         None
     }
 

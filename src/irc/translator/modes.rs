@@ -55,9 +55,11 @@ impl Translator {
                 ('n', _) => {
                     self.reply(ERR_UNKNOWNMODE, &["n"], "is always set: only members write")
                 }
-                _ => {
-                    self.reply(ERR_UNKNOWNMODE, &[&letter.to_string()], "is no mode: see HELP MODE")
-                }
+                _ => self.reply(
+                    ERR_UNKNOWNMODE,
+                    &[&letter.to_string()],
+                    "is not a mode: see HELP MODE",
+                ),
             }
         }
         Ok(())

@@ -76,7 +76,7 @@ impl Translator {
             Err(self.invalid_batch("An empty line cannot continue another one"))
         } else if !target.eq_ignore_ascii_case(&batch.target) {
             let params = ["BATCH", "MULTILINE_INVALID_TARGET", &batch.target, target];
-            Err(self.fail(&params, "A line has another target than its batch"))
+            Err(self.fail(&params, "All lines must have the target of their batch"))
         } else if batch.lines > MULTILINE_LINES {
             too_long("MULTILINE_MAX_LINES", MULTILINE_LINES)
         } else if batch.text.len() > limits::BODY_BYTES {

@@ -152,7 +152,7 @@ impl Translator {
         if self.sends.is_empty() {
             self.sends.pending.shrink_to_fit();
             if std::mem::take(&mut self.sends.warned) {
-                self.notice("The cluster has taken your messages.");
+                self.notice("The cluster has confirmed your messages.");
             }
         }
     }

@@ -144,7 +144,7 @@ async fn check_local(caller: &Caller, request: &Parts) -> (String, Result<(), Ad
         ),
         None => (
             String::new(),
-            "the server cannot tell from /proc/net/tcp which user calls: use --operator NAME",
+            "the server cannot find the calling user in /proc/net/tcp: use --operator NAME",
         ),
     };
     (name, Err(AdminError::forbidden(why)))
@@ -168,14 +168,14 @@ async fn check_role(
         r.state.is_operator(account.user)
             && r.state.user(account.user).is_some_and(|user| user.passwords == account.passwords)
     });
-    let why = "this account is no longer an operator, or has another password";
+    let why = "this account is no longer an operator, or its password has changed";
     is_valid.then_some(()).ok_or_else(|| AdminError::forbidden(why))
 }
 
 /// Waits until this server has applied what is committed, if a majority answers.
 pub(super) async fn catch_up(ctx: &ServerContext) {
     if ctx.status().leader.is_some() && ctx.node.read_barrier().await.is_err() {
-        tracing::debug!("an operator is checked against what this server knows");
+        tracing::debug!("no majority answered: checking the operator against local state");
     }
 }
 

@@ -100,7 +100,7 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
     let hash = blake3::Hash::from_hex(&wanted.code_hash).map(|hash| *hash.as_bytes());
     let valid = Duration::from_secs(wanted.valid_s);
     let (Ok(code_hash), true) = (hash, !valid.is_zero() && valid <= limits::INVITATION_TIME) else {
-        let text = "an invitation has a hash, and is valid for 1 s to 365 days";
+        let text = "an invitation needs a hash, and a validity from 1 s to 365 days";
         return answer(StatusCode::BAD_REQUEST, "malformed", text);
     };
     let ctx = match current_node(state).await {

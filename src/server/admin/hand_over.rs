@@ -121,8 +121,8 @@ fn pending_slots(
     if let (count @ 1.., false) = (endangered(shards, node_id).len(), accept_loss) {
         return Err(AdminError::refused(format!(
             "server {node_id} is down and holds {count} of {SLOTS} slots of the history of which no \
-             running server has a copy: start it, or another server that holds them; to give these \
-             messages up for good, add --accept-loss"
+             running server has a copy: start it, or another server that holds them; to lose these \
+             messages permanently, add --accept-loss"
         )));
     }
     let Some(own) = shards.server(node_id).filter(|own| own.is_up) else {

@@ -112,7 +112,7 @@ async fn add(ctx: &ServerContext, wanted: AddRequest) -> Result<Value, AdminErro
     let (Some(device), Ok(hash)) =
         (DeviceId::parse(&wanted.id), blake3::Hash::from_hex(&wanted.token_hash))
     else {
-        return Err(AdminError::malformed("a hook has an ID and a hash, in hexadecimal digits"));
+        return Err(AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal"));
     };
     let room = RoomName::fold(&wanted.room)
         .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", wanted.room)))?;
@@ -134,7 +134,7 @@ async fn add(ctx: &ServerContext, wanted: AddRequest) -> Result<Value, AdminErro
     add_token(ctx, token).await?;
     let text = format!(
         "this URL posts into {room} as {}; it is not shown again. Its path works on every server \
-         that takes webhooks",
+         that accepts webhooks",
         wanted.name
     );
     Ok(json!({ "advice": advice, "base": base, "result": "done", "text": text }))
@@ -160,7 +160,7 @@ fn room_for_hook(chat: &Chat, name: &RoomName) -> Result<ConversationId, AdminEr
 fn own_base(ctx: &ServerContext) -> Result<(String, &'static str), AdminError> {
     let gateway = ctx.gateways.hooks.ok_or_else(|| {
         AdminError::refused(
-            "this server takes no webhooks: restart it with the setting hooks = \"0.0.0.0:7443\" \
+            "this server accepts no webhooks: restart it with the setting hooks = \"0.0.0.0:7443\" \
              (--hooks), or name another one with --base",
         )
     })?;

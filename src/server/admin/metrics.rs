@@ -309,10 +309,10 @@ fn describe_gauges() {
 fn describe_counters_and_times() {
     let counters = [
         ("rustchat_raft_leader_changes_seen_total", "Times that it saw a new leader"),
-        ("rustchat_raft_poison_entries_total", "Entries of which it left out commands"),
+        ("rustchat_raft_poison_entries_total", "Poison entries whose failing commands it skipped"),
         ("rustchat_raft_elections_started_total", "Elections that it started, by cause"),
         ("rustchat_raft_elections_won_total", "Elections that it won"),
-        ("rustchat_raft_prevotes_rejected_total", "Pre-votes that were refused to it, by reason"),
+        ("rustchat_raft_prevotes_rejected_total", "Its pre-votes that were rejected, by reason"),
         ("rustchat_raft_leaderless_seconds_total", "Time without a leader"),
         ("rustchat_link_turned_down_total", "Invalid messages and marks from that cluster"),
         ("rustchat_storage_fsyncs_total", "Times that it synced its log"),

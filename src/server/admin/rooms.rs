@@ -182,7 +182,7 @@ async fn execute(ctx: &ServerContext, wanted: &RoomRequest) -> Result<String, Ad
             let room = room_name(&wanted.room)?;
             let role = role_of_word(&wanted.role).filter(|role| *role != RoomRole::Invited);
             let role = role.ok_or_else(|| {
-                AdminError::malformed("the role is owner, moderator, member, none or banned")
+                AdminError::malformed("the role must be owner, moderator, member, none or banned")
             })?;
             set_role(ctx, &room, &wanted.user, role).await
         }
@@ -426,7 +426,7 @@ fn guest_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
     }
     let folded = UserName::fold(user);
     let folded = folded.map_err(|why| AdminError::malformed(format!("user {name:?}: {why}")))?;
-    let text = || format!("nobody here knows {folded}@{}: invite them in the chat", link.alias);
+    let text = || format!("{folded}@{} is unknown here: invite them in the chat", link.alias);
     let found = chat.user_by_name(&folded, Some(&link.alias));
     found.ok_or_else(|| AdminError::missing(text()))
 }

@@ -236,7 +236,7 @@ async fn check_harmless(
         1 => "1 message".to_owned(),
         count => format!("{count} messages"),
     };
-    let text = format!("this would remove {count} now, for good: add --yes to do so");
+    let text = format!("this would remove {count} permanently: add --yes to confirm");
     Err(AdminError::refused(text))
 }
 
@@ -247,7 +247,7 @@ pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -
     };
     let node_id = ctx.setup.node_id;
     let done = match ctx.stop.run_until_cancelled(space::scrub(&ctx)).await {
-        None => Err(AdminError::unavailable("the server stops")),
+        None => Err(AdminError::unavailable("this server is stopping")),
         Some(Err(error)) => Err(AdminError::unavailable(error.to_string())),
         Some(Ok(())) if ctx.store.disk().is_none() => Ok(format!(
             "server {node_id} has no removed text in its documents; the database's files may"

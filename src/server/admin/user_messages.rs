@@ -48,7 +48,7 @@ impl<'a> Scan<'a> {
         };
         let place = after.map_or(Some((ConversationId::default(), 1)), parse);
         let (first, seq) =
-            place.ok_or_else(|| AdminError::malformed("`after` is no earlier `next`"))?;
+            place.ok_or_else(|| AdminError::malformed("`after` must be a page's `next` value"))?;
         let left = ctx.setup.state.read(|r| {
             let range =
                 |id| (id, if id == first { seq } else { 1 }, r.state.last_seq(id).unwrap_or(0));

@@ -114,8 +114,8 @@ async fn execute(ctx: &ServerContext, wanted: UserRequest) -> Result<Value, Admi
     let revoke = |device: Option<&str>| {
         let devices = ctx.setup.state.read(|r| selected_devices(&r.state, id, device))?;
         let text = match devices.as_slice() {
-            [one] => format!("has lost the device {one}"),
-            all => format!("has lost {} devices", all.len()),
+            [one] => format!("is logged out on the device {one}"),
+            all => format!("is logged out on {} devices", all.len()),
         };
         Ok::<_, AdminError>((UserAction::Revoke(devices), text))
     };
@@ -185,7 +185,7 @@ fn selected_devices(
     match meant.len() {
         1 => Ok(meant),
         0 => Err(AdminError::missing(format!("{name} has no valid device '{typed}'; {hint}"))),
-        n => Err(AdminError::malformed(format!("'{typed}' fits {n} devices; {hint}"))),
+        n => Err(AdminError::malformed(format!("'{typed}' matches {n} devices; {hint}"))),
     }
 }
 
@@ -193,12 +193,12 @@ fn selected_devices(
 pub(super) fn refused(chat: &Chat, refusal: Refusal) -> AdminError {
     match (refusal, chat.link_without_renames()) {
         (Refusal::NoRenamesThere, Some(link)) => AdminError::refused(format!(
-            "the linked cluster {} has not said that it follows renamed and deleted users: it must \
+            "the linked cluster {} has not reported support for renamed and deleted users: it must \
              be upgraded and connected, or distrusted. `rustchat user disable` works meanwhile",
             link.alias
         )),
         (Refusal::Disabled, _) => {
-            AdminError::refused("this account is disabled: `rustchat user enable` comes first")
+            AdminError::refused("this account is disabled: run `rustchat user enable` first")
         }
         (Refusal::OldServers | Refusal::UserChanged, _) => {
             AdminError::unavailable(refusal.to_string())

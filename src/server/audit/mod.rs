@@ -216,7 +216,7 @@ pub(super) async fn run(ctx: Arc<ServerContext>) {
         if ends_window && ctx.status().leader.is_some() {
             let (files, now) = (Arc::clone(&audit.files), ctx.node.now_ms().min(now_ms()));
             if let Ok(Err(error)) = spawn_blocking(move || files.expire(now)).await {
-                tracing::debug!(%error, "old files of the audit trail stay");
+                tracing::debug!(%error, "cannot remove old files of the audit trail");
             }
         }
         ctx.stop.run_until_cancelled(sleep(WRITE_PAUSE)).await;

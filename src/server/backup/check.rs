@@ -142,7 +142,7 @@ impl Contents {
             && head.generation == meta.generation
             && head.cluster_name == meta.name;
         if !same || unhex(&head.hash).is_none() {
-            return Err(damaged("its head and its state are of different clusters"));
+            return Err(damaged("its header and its state belong to different clusters"));
         }
         if meta.format > state::FORMAT {
             return Err(BackupError::Refused(format!(

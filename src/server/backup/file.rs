@@ -134,7 +134,7 @@ impl<R: Read> Reader<R> {
         let wrong = |what: &str| damaged(format_args!("piece {number} {what}"));
         let [kind] = self.take()?;
         let length = u32::from_be_bytes(self.take()?) as usize;
-        let kind = PieceKind::from_number(kind).ok_or_else(|| wrong("is of no known kind"))?;
+        let kind = PieceKind::from_number(kind).ok_or_else(|| wrong("has an unknown kind"))?;
         if length > limits::BACKUP_PIECE {
             return Err(wrong("is too long"));
         }
@@ -146,7 +146,7 @@ impl<R: Read> Reader<R> {
         }
         let sum = self.take::<SUM>()?;
         if sum != self.chain.next(kind as u8, &payload) {
-            return Err(wrong("has another checksum"));
+            return Err(wrong("has a wrong checksum"));
         }
         self.pieces += 1;
         Ok((kind, payload.into()))
@@ -160,7 +160,7 @@ impl<R: Read> Reader<R> {
         let mut more = [0; 1];
         match self.from.read(&mut more)? {
             0 => Ok(()),
-            _ => Err(damaged("something follows its end")),
+            _ => Err(damaged("it has extra data after its end")),
         }
     }
 }

@@ -22,7 +22,7 @@ pub(in crate::server) async fn stream(own: &Holder, stale: bool) -> Result<Sourc
         }
     }
     let view = View::open(own.clone()).await;
-    let view = view.ok_or_else(|| BackupError::Refused("this server does not run yet".into()))?;
+    let view = view.ok_or_else(|| BackupError::Refused("this server is not ready yet".into()))?;
     let mut history = Box::new(Merger::new(view.history, Slots::ALL));
     let missing = history.start(None).await?;
     if !stale && !missing.is_empty() {

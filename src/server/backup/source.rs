@@ -159,7 +159,7 @@ impl Source {
                 Ok(Some(bytes)) => Some((Ok(bytes), Some(source))),
                 Ok(None) => None,
                 Err(error) => {
-                    tracing::warn!(%error, "a backup ends early");
+                    tracing::warn!(%error, "a backup was aborted");
                     Some((Err(io::Error::other(error)), None))
                 }
             }

@@ -119,7 +119,12 @@ async fn probe(wanted: &Probe) -> Option<Announcement> {
         Err(_) => return None,
     };
     let met = &connection.welcome;
-    tracing::debug!(event = "seek.met", address = wanted.address, name = met.cluster_name, "met");
+    tracing::debug!(
+        event = "seek.met",
+        address = wanted.address,
+        name = met.cluster_name,
+        "found a cluster"
+    );
     let hear = announcement(met.cluster, &met.cluster_name, connection.key()?, &wanted.address)?;
     Some(Announcement { cluster: hear, by_answer: false, others: addresses(&met.servers) })
 }

@@ -21,7 +21,7 @@ struct GatheredHistory {
 }
 
 fn stopped() -> SourceError {
-    SourceError::NotNow("the server stops".into())
+    SourceError::NotNow("this server is stopping".into())
 }
 
 #[async_trait]
@@ -59,7 +59,10 @@ impl HistoryPages for GatheredHistory {
         }
         let ctx = self.ctx.upgrade().ok_or_else(stopped)?;
         if let Some(node_id) = shards::server_with_log(&ctx, applied) {
-            tracing::info!(seat = node_id, "only its log has what a member lacks: it must lead");
+            tracing::info!(
+                seat = node_id,
+                "transferring leadership to the server whose log a member needs"
+            );
             ctx.node.yield_to(node_id).await;
         } else if after.is_some()
             && (missing - self.inherited).is_empty()

@@ -305,7 +305,9 @@ impl Session {
         match failure {
             Failure::Busy(retry_after_ms) => self.send(ServerMsg::Busy { retry_after_ms }),
             Failure::NoQuorum => self.close_with(&self.waiting_for()),
-            Failure::NoHolder | Failure::Failed => self.close_with("this server cannot serve now"),
+            Failure::NoHolder | Failure::Failed => {
+                self.close_with("this server cannot handle logins now")
+            }
         }
     }
 

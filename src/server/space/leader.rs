@@ -133,7 +133,7 @@ impl Leader<'_> {
         let (corrections, sizes) = match counts.corrections(&ctx.history).await {
             Ok(counted) => counted,
             Err(error) => {
-                tracing::warn!(%error, "messages cannot be counted: cuts by size wait");
+                tracing::warn!(%error, "cannot count the messages: size limits are paused");
                 self.recount_at = Instant::now() + TIMEOUT.max(begin.elapsed() * RETRY_PAUSE);
                 return None;
             }
