@@ -22,10 +22,10 @@ fn chat(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("apply/chat");
     group.throughput(Throughput::Elements(MESSAGES as u64));
     for senders in SENDERS {
-        let (mut town, _) = Workload::founded(senders);
-        let mut state = town.state().clone();
+        let (mut workload, _) = Workload::founded(senders);
+        let mut state = workload.state().clone();
         let mut next = || {
-            let step = town.talk();
+            let step = workload.talk();
             (step.at_ms, step.commands)
         };
         group.bench_function(BenchmarkId::from_parameter(senders), |bencher| {
@@ -55,7 +55,7 @@ fn replica(criterion: &mut Criterion) {
     group.measurement_time(Duration::from_secs(3));
     for senders in SENDERS {
         let (_dir, store) = opened();
-        let (mut town, founding) = Workload::founded(senders);
+        let (mut workload, founding) = Workload::founded(senders);
         let load = Replica::load(Arc::clone(&store), Hub::default(), "west".to_owned());
         let (mut replica, _) = runtime.block_on(load).unwrap();
         runtime.block_on(async {
@@ -64,7 +64,7 @@ fn replica(criterion: &mut Criterion) {
         });
         group.bench_function(BenchmarkId::from_parameter(senders), |bencher| {
             bencher.iter_custom(|times| {
-                let steps: Vec<_> = (0..times).map(|_| town.talk()).collect();
+                let steps: Vec<_> = (0..times).map(|_| workload.talk()).collect();
                 runtime.block_on(async {
                     append(store.as_ref(), steps.iter().map(Step::entry).collect()).await;
                     let mut took = Duration::ZERO;
@@ -78,7 +78,7 @@ fn replica(criterion: &mut Criterion) {
                     assert_eq!(
                         Some(&replica.checkpoint()),
                         last,
-                        "the same state as the town's own"
+                        "the same state as the workload's own"
                     );
                     took
                 })

@@ -82,8 +82,8 @@ fn client_batch(criterion: &mut Criterion) {
 /// The messages of one entry in one conversation. They are encoded once, for the store and for
 /// every receiver.
 fn push(criterion: &mut Criterion) {
-    let (mut town, _) = Workload::founded(1);
-    let step = town.talk();
+    let (mut workload, _) = Workload::founded(1);
+    let step = workload.talk();
     let (runs, index) = stored::decode_runs(step.history().next().unwrap().clone()).unwrap();
     let encode = || framed(&client::encode_push(&stored::encode_runs(black_box(&runs), index)));
     let frame = encode();
@@ -100,8 +100,8 @@ fn push(criterion: &mut Criterion) {
 
 /// An append of `ENTRIES` entries, as it is passed to the mesh.
 fn append() -> Append {
-    let (mut town, _) = Workload::founded(MESSAGES);
-    let items = town.talk().items;
+    let (mut workload, _) = Workload::founded(MESSAGES);
+    let items = workload.talk().items;
     let entry = |(index, item): (u64, Bytes)| Entry {
         id: LogId { term: 1, index },
         payload: Payload::Batch(Batch { at_ms: index, items: vec![item] }.encode()),

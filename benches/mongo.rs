@@ -197,9 +197,10 @@ fn portion(entries: &[Documents]) -> usize {
 
 async fn measure(uri: &str, args: &Args) -> Result<serde_json::Value> {
     let client = Client::with_uri_str(uri).await?;
-    let (mut town, _) = Workload::founded(SENDERS);
-    let entries: Vec<_> =
-        (0..args.messages.div_ceil(MESSAGES)).map(|_| mongo_documents::of(&town.talk())).collect();
+    let (mut workload, _) = Workload::founded(SENDERS);
+    let entries: Vec<_> = (0..args.messages.div_ceil(MESSAGES))
+        .map(|_| mongo_documents::of(&workload.talk()))
+        .collect();
     let run = std::process::id();
     let durable = durable(&client).await?;
     let place = |number| ServerDatabase {

@@ -40,10 +40,10 @@ fn appends(criterion: &mut Criterion) {
     group.measurement_time(Duration::from_secs(3));
     for (name, each) in [("each_synced", true), ("synced_behind", false)] {
         let (_dir, store) = opened();
-        let (mut town, founding) = Workload::founded(SENDERS);
+        let (mut workload, founding) = Workload::founded(SENDERS);
         runtime.block_on(append(store.as_ref(), vec![founding.entry()]));
         let mut appended = |times: u64| {
-            let entries: Vec<_> = (0..times).map(|_| town.talk().entry()).collect();
+            let entries: Vec<_> = (0..times).map(|_| workload.talk().entry()).collect();
             let last = entries.last().map(|entry| entry.id);
             let begin = Instant::now();
             runtime.block_on(write(store.as_ref(), entries, each));
@@ -75,7 +75,7 @@ async fn write(store: &dyn Store, entries: Vec<LogEntry>, each: bool) {
 fn commits(criterion: &mut Criterion) {
     let runtime = runtime();
     let (_dir, store) = opened();
-    let (mut town, founding) = Workload::founded(SENDERS);
+    let (mut workload, founding) = Workload::founded(SENDERS);
     runtime.block_on(commit(store.as_ref(), vec![founding]));
     let mut group = criterion.benchmark_group("store/commit");
     group.throughput(Throughput::Elements(MESSAGES as u64));
@@ -83,7 +83,7 @@ fn commits(criterion: &mut Criterion) {
     group.measurement_time(Duration::from_secs(3));
     group.bench_function(format!("rows_of_{MESSAGES}"), |bencher| {
         bencher.iter_custom(|times| {
-            let steps = (0..times).map(|_| town.talk()).collect();
+            let steps = (0..times).map(|_| workload.talk()).collect();
             runtime.block_on(commit(store.as_ref(), steps))
         });
     });
@@ -106,9 +106,9 @@ async fn commit(store: &dyn Store, steps: Vec<Step>) -> Duration {
 fn pages(criterion: &mut Criterion) {
     let runtime = runtime();
     let (_dir, store) = opened();
-    let (mut town, founding) = Workload::founded(SENDERS);
+    let (mut workload, founding) = Workload::founded(SENDERS);
     let steps: Vec<_> = std::iter::once(founding)
-        .chain(std::iter::repeat_with(|| town.talk()).take(HISTORY))
+        .chain(std::iter::repeat_with(|| workload.talk()).take(HISTORY))
         .collect();
     let value = steps.last().and_then(|step| step.history().next()).unwrap().clone();
     let newest = newest(value);

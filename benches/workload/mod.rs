@@ -48,11 +48,11 @@ impl Workload {
     /// A cluster in which all users are registered, and the entry that registered them.
     pub(crate) fn founded(senders: usize) -> (Self, Step) {
         let (state, checkpoint) = (State::default(), Checkpoint::default());
-        let mut town = Self { senders, state, checkpoint, number: 0 };
+        let mut workload = Self { senders, state, checkpoint, number: 0 };
         let mut commands = vec![Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() }];
         commands.extend((0..2 * senders).map(registers));
-        let step = town.step(commands);
-        (town, step)
+        let step = workload.step(commands);
+        (workload, step)
     }
 
     /// The state before the next entry.

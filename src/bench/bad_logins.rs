@@ -23,7 +23,8 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// Attempts in progress. Beyond this limit the next attempt is skipped and counts as lost.
+/// Maximum number of concurrent attempts. Beyond this limit the next attempt is skipped and counts
+/// as lost.
 const AT_ONCE: usize = 1024;
 /// Time limit for an attempt.
 const TIMEOUT: Duration = Duration::from_secs(10);

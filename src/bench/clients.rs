@@ -14,8 +14,8 @@ use tokio::time::timeout;
 
 /// Time limit for each step. The benchmark fails if it is exceeded.
 pub(super) const DEADLINE: Duration = Duration::from_secs(120);
-/// Logins in progress. A server hashes one password at a time and queues this many from one
-/// address. Any more would be rejected and retried later.
+/// Maximum number of concurrent logins. A server hashes one password at a time and queues this many
+/// from one address. Any more would be rejected and retried later.
 pub(super) const AT_ONCE: usize = limits::PASSWORDS_PER_ADDRESS;
 
 /// A logged-in client.

@@ -15,12 +15,12 @@ use tokio::time::timeout;
 
 /// The messages of all receivers.
 pub(super) struct ReceiptCounts {
-    counted: Mutex<Counted>,
+    counted: Mutex<Totals>,
     /// Set if the time since each commit is measured, too.
     commits: Option<CommitTimes>,
 }
 
-struct Counted {
+struct Totals {
     ages: Histogram<u64>,
     since_commit: Histogram<u64>,
     progress: Progress,
@@ -35,7 +35,7 @@ impl ReceiptCounts {
     ) -> anyhow::Result<Arc<Self>> {
         let progress = Progress::new(progress, expected, "received");
         let (ages, since_commit) = (Histogram::new(3)?, Histogram::new(3)?);
-        let counted = Mutex::new(Counted { ages, since_commit, progress });
+        let counted = Mutex::new(Totals { ages, since_commit, progress });
         Ok(Arc::new(Self { counted, commits }))
     }
 
@@ -68,7 +68,7 @@ impl ReceiptCounts {
     }
 
     /// Ignores poisoning: the counts stay right if another thread panics.
-    fn lock(&self) -> MutexGuard<'_, Counted> {
+    fn lock(&self) -> MutexGuard<'_, Totals> {
         self.counted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

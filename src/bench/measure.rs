@@ -22,7 +22,7 @@ use tokio::task::JoinHandle;
 pub(super) const STATUS_TIME: Duration = Duration::from_secs(2);
 
 /// The task of a sender or receiver. It returns when it was done, in seconds since the start.
-type Part<T> = JoinHandle<anyhow::Result<(f64, T)>>;
+type ClientTask<T> = JoinHandle<anyhow::Result<(f64, T)>>;
 
 pub(super) async fn run(plan: &Plan) -> anyhow::Result<Report> {
     let participants = participants::log_in(plan).await?;
@@ -53,7 +53,7 @@ pub(super) async fn measure(
             anyhow::Ok((took_s, (person, messages)))
         })
     });
-    let receiving: Vec<Part<_>> = receiving.collect();
+    let receiving: Vec<ClientTask<_>> = receiving.collect();
     let sending = senders.into_iter().map(|(sender, messages)| {
         let mut sender = sender.observed_by(Arc::clone(&tally));
         tokio::spawn(async move {
@@ -61,7 +61,7 @@ pub(super) async fn measure(
             anyhow::Ok((start.elapsed().as_secs_f64(), (sender, messages)))
         })
     });
-    let sending: Vec<Part<_>> = sending.collect();
+    let sending: Vec<ClientTask<_>> = sending.collect();
     let (sent_s, mut senders) = all(sending).await?;
     let (received_s, receivers) = all(receiving).await?;
     let stolen = ticks.zip(CpuTicks::now()).map(|(before, now)| now.stolen_since(before));
@@ -99,7 +99,7 @@ fn commit_times(plan: &Plan, senders: &[(Sender, u64)]) -> Option<CommitTimes> {
 }
 
 /// Waits for all tasks. Returns when the last one was done, in seconds since the start.
-async fn all<T>(parts: Vec<Part<T>>) -> anyhow::Result<(f64, Vec<T>)> {
+async fn all<T>(parts: Vec<ClientTask<T>>) -> anyhow::Result<(f64, Vec<T>)> {
     let (mut last_s, mut done) = (0_f64, Vec::new());
     for part in parts {
         let (took_s, one) = part.await??;
@@ -109,8 +109,8 @@ async fn all<T>(parts: Vec<Part<T>>) -> anyhow::Result<(f64, Vec<T>)> {
     Ok((last_s, done))
 }
 
-/// Waits until all messages are marked as delivered, except in a room, where the sender is not told
-/// of that. Returns how long each had waited for its acknowledgement.
+/// Waits until all messages are marked as delivered, except in a room, where the sender gets no
+/// delivery markers. Returns how long each message waited for its acknowledgement.
 async fn waits(job: Job, senders: &mut [(Sender, u64)]) -> anyhow::Result<Histogram<u64>> {
     let mut waits = Histogram::new(3)?;
     for (sender, _) in senders {

@@ -38,7 +38,6 @@ use sending::Pace;
 /// the measured latency is that of the queue.
 const IN_FLIGHT: u64 = 16_384;
 
-/// What to measure.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub job: Job,
@@ -53,7 +52,6 @@ pub(crate) struct Plan {
     /// The servers run on this machine, on loopback addresses. Bad logins come from such addresses
     /// then.
     pub own_servers: bool,
-    /// How to find the cluster.
     pub finding: Finding,
     /// Show progress on standard error.
     pub progress: bool,

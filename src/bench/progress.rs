@@ -11,21 +11,21 @@ pub(super) struct Progress {
     shown: bool,
     all: u64,
     what: &'static str,
-    told: Instant,
+    printed_at: Instant,
 }
 
 impl Progress {
-    /// Starts at none of `all`. `what` ends each line, as in "3 of 10 received".
+    /// Starts at 0 of `all` items. `what` ends each line, as in "3 of 10 received".
     pub(super) fn new(shown: bool, all: u64, what: &'static str) -> Self {
-        Self { shown, all, what, told: Instant::now() }
+        Self { shown, all, what, printed_at: Instant::now() }
     }
 
     /// Shows that `done` items are done, unless the last line was shown just before.
     pub(super) fn update(&mut self, done: u64) {
-        if !self.shown || self.told.elapsed() < PAUSE {
+        if !self.shown || self.printed_at.elapsed() < PAUSE {
             return;
         }
-        self.told = Instant::now();
+        self.printed_at = Instant::now();
         let mut out = std::io::stderr().lock();
         // A progress line that cannot be written is no reason to stop measuring.
         drop(writeln!(out, "{done} of {} {}", self.all, self.what));

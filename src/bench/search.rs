@@ -98,18 +98,18 @@ async fn look_for(client: &Client, word: &str, first: bool) -> anyhow::Result<(D
     let mut search = client.search(query).await?;
     loop {
         let part = timeout(DEADLINE, search.next()).await.context("a search takes too long")?;
-        match part.context("the search has no end")?? {
+        match part.context("the search stopped before its end")?? {
             SearchPart::Found { runs, searched, .. } if first && !runs.is_empty() => {
                 return Ok((begin.elapsed(), searched));
             }
             SearchPart::Found { .. } => {}
-            SearchPart::End { .. } if first => bail!("nothing is found"),
+            SearchPart::End { .. } if first => bail!("the search found nothing"),
             SearchPart::End { searched, .. } => return Ok((begin.elapsed(), searched)),
         }
     }
 }
 
-/// Searches again and again, and counts the searches.
+/// Searches in a loop, and counts the searches.
 async fn search_repeatedly(client: &Client, searches: &mut u64) -> anyhow::Result<Infallible> {
     loop {
         look_for(client, NOWHERE, false).await?;

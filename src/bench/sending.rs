@@ -83,8 +83,8 @@ impl Sender {
         self
     }
 
-    /// Takes how long each message since the last call waited, in nanoseconds from being due to
-    /// being acknowledged.
+    /// Returns and resets the time that each message waited, in nanoseconds from being due to being
+    /// acknowledged.
     pub(super) fn take_waits(&mut self) -> anyhow::Result<Histogram<u64>> {
         Ok(std::mem::replace(&mut self.ledger.waits, Histogram::new(3)?))
     }
@@ -151,8 +151,8 @@ impl Sender {
         Ok(())
     }
 
-    /// Gives a message to the client. Events are read meanwhile: a client whose events wait gets no
-    /// acknowledgements, and has no room for the message.
+    /// Gives a message to the client. Reads events meanwhile: with unread events the client would
+    /// get no acknowledgements, and so no room for the message.
     async fn send(&mut self, due_ns: u64) -> anyhow::Result<()> {
         let Self { client, events, to, burst, size, sent, ledger } = self;
         let turn = usize::try_from(*sent / *burst)?.checked_rem(to.len());

@@ -1,6 +1,6 @@
 //! Measures steal time: processor time that the host of a virtual machine took away. A virtual
-//! machine that has used up its share stands still for the rest of a tenth of a second, and so does
-//! every message.
+//! machine that has used up its share is paused for the rest of a 100 ms period, which delays every
+//! message.
 
 /// Ticks of all processors since the machine started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -65,7 +65,7 @@ pub(super) fn write_new(path: &Path, bytes: &[u8], mode: u32) -> Result<File, Fa
     write().map_err(|why| failed(path, &why))
 }
 
-/// The failure to read or create a file.
+/// Converts an error from reading or creating `path`.
 pub(super) fn failed(path: &Path, why: &io::Error) -> Failure {
     let path = path.display();
     match why.kind() {

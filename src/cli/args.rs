@@ -125,7 +125,7 @@ pub enum Command {
     Man(ManArgs),
     /// Back up a cluster to a file, inspect a backup, or start a new cluster from one
     Backup(BackupArgs),
-    /// Continue with one server after a majority is lost for good
+    /// Continue with one server after a majority is permanently lost
     Recover(RecoverArgs),
 }
 
@@ -238,7 +238,7 @@ pub struct ChatArgs {
     /// With --send: send all of standard input as one message, line breaks included
     #[arg(long, requires = "send")]
     pub whole: bool,
-    /// With --send: answer the message with this ID, as --json prints it
+    /// With --send: reply to the message with this ID, as --json prints it
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub reply_to: Option<MessageId>,
     /// With --send: replace your message with this ID by standard input
@@ -247,7 +247,7 @@ pub struct ChatArgs {
     /// With --send: delete the message with this ID; reads no standard input
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub delete: Option<MessageId>,
-    /// With --send: react to the message with this ID by a short text or an emoji
+    /// With --send: react to the message with this ID with a short text or an emoji
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub react: Option<MessageId>,
     /// Exit with code 75 if --send has not finished, or --tail has not connected, within this time
@@ -335,7 +335,7 @@ pub enum Goal {
     Healthy,
     /// There is a leader with a majority.
     Leader,
-    /// The history has all its copies, on the servers that shall hold them.
+    /// The history has all its copies, on the servers that are planned to hold them.
     Settled,
     /// Every voter has applied the log up to this index.
     Applied(u64),

@@ -17,7 +17,7 @@ use std::io::{self, IsTerminal, Write};
 /// Runs the chat until the user quits.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     if args.json {
-        return Err(Failure::usage("--json goes with --send or --tail"));
+        return Err(Failure::usage("--json needs --send or --tail"));
     }
     let has_terminal = io::stdin().is_terminal() && io::stdout().is_terminal();
     let mut connect = args.connect.clone();

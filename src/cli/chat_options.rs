@@ -81,7 +81,7 @@ fn theme(name: &str) -> Result<String, String> {
     Theme::choose(Some(name), |_| None).map(|_| name.to_owned()).map_err(|why| why.to_string())
 }
 
-/// The error with the name of the file alone, to fit on the screen.
+/// Formats the error with the file name instead of the path, so that it fits on the screen.
 fn short(why: &ConfigError) -> String {
     match why {
         ConfigError::Line { file, line, text } => {

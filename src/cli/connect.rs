@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::process::Command;
 
 /// How long to check whether a server's name exists before the command starts.
-const LOOK_UP: Duration = Duration::from_secs(1);
+const DNS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Builds the client's configuration, with a password only if a file provides one. A device with a
 /// token needs none, so [`ask_password`] asks for it later, when the client returns
@@ -32,7 +32,7 @@ pub(super) fn client_config(args: &ConnectArgs) -> Result<ClientConfig, Failure>
     let settings = own_settings(args)?;
     settings.warnings.iter().for_each(|warning| chat::print_line(&warning.to_string()));
     let Some(named) = user_name(args, &settings)? else {
-        return Err(Failure::usage("who are you? Name yourself with --user NAME"));
+        return Err(Failure::usage("no user name: give one with --user NAME"));
     };
     let (name, home) = user(&named)?;
     let own = settings.path("password_file").filter(|_| is_own(args, &settings));
@@ -70,7 +70,7 @@ pub(super) fn user_name(
     Ok(<[String; 1]>::try_from(users).ok().map(|[only]| only))
 }
 
-/// Whether the settings are about this user. Somebody else's password must not be tried.
+/// Whether the settings belong to the user who logs in. Somebody else's password must not be tried.
 fn is_own(args: &ConnectArgs, settings: &ChatSettings) -> bool {
     let (named, own) = (args.user.as_ref(), settings.text("user"));
     named.is_none_or(|named| own.is_none_or(|own| own == *named))
@@ -83,7 +83,7 @@ fn user(text: &str) -> Result<(String, Option<String>), Failure> {
     let (name, home) = match bare.split_once('@') {
         Some((name, "")) => {
             let why =
-                format!("name the cluster behind the @, as in {name}@west, or leave the @ out");
+                format!("name the cluster after the @, as in {name}@west, or leave the @ out");
             return Err(wrong(&why));
         }
         Some((name, cluster)) => (name, Some(cluster.to_owned())),
@@ -136,7 +136,7 @@ fn check_server(server: &str) -> Result<(), String> {
     let Some((host, _)) = names::split(server) else {
         return Err(wrong("write it as HOST:PORT, for example 127.0.0.1:7101 or [::1]:7101"));
     };
-    match names::check(host, LOOK_UP) {
+    match names::check(host, DNS_TIMEOUT) {
         Err(NoAddress::Unknown) => Err(wrong("there is no host of this name; check the spelling")),
         _ => Ok(()),
     }
@@ -149,7 +149,7 @@ impl TrustArgs {
     }
 
     /// Like [`Self::security`], for administrators: if no key is given, expects the cluster whose
-    /// keys lie beside `nodes.conf`.
+    /// keys are stored beside `nodes.conf`.
     pub fn of_operator(&self, nodes: Option<&Path>) -> Result<Security, Failure> {
         let machine = Machine::find(nodes)?;
         let plain = self.insecure_plain || (machine.is_plain() && self.fingerprint.is_none());
@@ -285,7 +285,7 @@ pub(super) fn password_command(args: &ConnectArgs) -> Result<Option<String>, Fai
 async fn password_by(command: &str) -> Result<String, Failure> {
     let wrong = |why: String| Failure::config(format!("password_command: {why}"));
     let mut shell = Command::new("sh");
-    // It may ask for the password of a password manager, but must not take messages to be sent.
+    // The command may prompt on the terminal, but must not consume piped messages.
     let stdin = if io::stdin().is_terminal() { Stdio::inherit() } else { Stdio::null() };
     shell.args(["-c", command]).stdin(stdin).stdout(Stdio::piped());
     let printed = async { shell.spawn()?.wait_with_output().await };
@@ -293,14 +293,15 @@ async fn password_by(command: &str) -> Result<String, Failure> {
     if !output.status.success() {
         return Err(wrong(format!("it failed with {}", output.status)));
     }
-    let text = String::from_utf8(output.stdout).map_err(|_| wrong("no UTF-8".to_owned()))?;
+    let text = String::from_utf8(output.stdout)
+        .map_err(|_| wrong("its output is not UTF-8".to_owned()))?;
     let line = text.lines().next().filter(|line| !line.is_empty());
     line.map(str::to_owned).ok_or_else(|| wrong("it printed nothing".to_owned()))
 }
 
 /// Asks for a password on the terminal. With `again`, asks twice and fails if the answers differ.
 pub(super) async fn ask(question: String, again: Option<&'static str>) -> Result<String, Failure> {
-    // Standard input may carry the messages to send, so the terminal itself is asked.
+    // Standard input may carry the messages to send, so read from the terminal directly.
     if !(io::stdin().is_terminal() || io::stderr().is_terminal()) {
         let text = "a password is needed: use --password-file, or a terminal";
         return Err(Failure::text(Kind::Auth, text));

@@ -54,7 +54,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
         }
     }
     let printer = Printer::new(args);
-    let mut trail = Trail::open(args, &rows).await?;
+    let mut trail = AuditTrail::open(args, &rows).await?;
     let records = tokio::select! {
         records = trail.read(&rows, &printer) => records?,
         () = signals.next() => return Ok(End::Done),
@@ -69,7 +69,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
     for row in &silent {
         let why = row.error.as_ref().map_or("no answer", |(cause, _)| cause.code());
         let name = printable(&row.name()).into_owned();
-        // Ignored: if standard error is closed, the exit code still tells.
+        // Ignored: if standard error is closed, the exit code still reports it.
         drop(writeln!(io::stderr().lock(), "rustchat: {name} does not answer ({why})"));
     }
     Ok(match silent.len() {
@@ -83,7 +83,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
 async fn follow(
     (args, security): (&EventsArgs, Security),
     rows: Vec<NodeReport>,
-    (mut timeline, mut trail): (Timeline, Trail),
+    (mut timeline, mut trail): (Timeline, AuditTrail),
     printer: Printer,
     mut signals: Signals,
 ) -> Outcome {
@@ -133,15 +133,16 @@ fn learn(node_ids: &mut BTreeMap<String, Option<u32>>, row: &NodeReport) {
 }
 
 /// The audit trail, as far as the caller may read it.
-struct Trail {
+struct AuditTrail {
     reader: Option<AuditReader>,
-    /// The options ask for it. Otherwise it is left out silently where it cannot be read.
+    /// Whether the options ask for the audit trail. If not, it is skipped silently when it cannot
+    /// be read.
     is_required: bool,
     /// Node IDs of the servers whose trail was reported as missing.
     missing: BTreeSet<u32>,
 }
 
-impl Trail {
+impl AuditTrail {
     async fn open(args: &EventsArgs, rows: &[NodeReport]) -> Result<Self, Failure> {
         let kinds = [EventKind::Admin, EventKind::Login, EventKind::Refused];
         let is_wanted = kinds.into_iter().any(|kind| selects(&args.kind, Some(kind)));
@@ -184,7 +185,8 @@ impl Trail {
                 (Kind::Auth, true) => return Err(why),
                 (Kind::Auth, false) => self.reader = None,
                 (_, true) if self.missing.insert(server.seat) => {
-                    let text = format!("the audit trail of n{} is missing: {why}", server.seat);
+                    let text =
+                        format!("the audit trail of server {} is missing: {why}", server.seat);
                     drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(&text)));
                 }
                 _ => {}
@@ -201,7 +203,7 @@ fn may_run_here(args: &EventsArgs, rows: &[NodeReport]) -> bool {
     args.target.node.is_empty() && (has_file || rows.iter().any(|row| row.addr == single))
 }
 
-/// The time so long ago, in milliseconds of UNIX time.
+/// The current time minus `time`, in milliseconds of UNIX time.
 fn ago(time: Duration) -> u64 {
     now_ms().saturating_sub(u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
 }

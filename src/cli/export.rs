@@ -101,13 +101,13 @@ async fn write(args: &ExportArgs, order: ExportOrder, started: &mut Option<Clien
     let exported = loop {
         tokio::select! {
             exported = &mut writing => break exported.map_err(|why| failure(args, why))?,
-            // The client stops reading while nobody takes its events.
+            // The client stops reading unless its events are drained.
             event = talk.next() => drop(event?),
         }
     };
     for server in &exported.silent {
         let name = printable(server);
-        // Ignored: if standard error is closed, the exit code still tells.
+        // Ignored: if standard error is closed, the exit code still reports it.
         drop(writeln!(
             io::stderr().lock(),
             "rustchat: {name} does not answer: events that only it knows are missing"
@@ -116,7 +116,7 @@ async fn write(args: &ExportArgs, order: ExportOrder, started: &mut Option<Clien
     Ok(if exported.silent.is_empty() { End::Done } else { End::Degraded })
 }
 
-/// A file that exists is refused, as by `backup create`.
+/// Converts an export error. An existing file is a refusal, as in `backup create`.
 fn failure(args: &ExportArgs, why: ExportError) -> Failure {
     match (&args.output, why) {
         (Some(file), ExportError::Write(why)) if why.kind() == io::ErrorKind::AlreadyExists => {

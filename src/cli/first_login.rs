@@ -19,10 +19,10 @@ use tokio::time::timeout;
 const LAST_USER: &str = ".user";
 /// How often a name or a password may be typed.
 const ATTEMPTS: usize = 5;
-/// Time limit for the logins. After it, the chat opens and goes on trying.
-const LOGIN: Duration = Duration::from_secs(15);
+/// Time limit for the logins. After it, the chat opens and keeps retrying.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time limit for the login of a second device.
-const SECOND_LOGIN: Duration = Duration::from_secs(5);
+const SECOND_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The user who chatted last on this machine.
 pub(super) fn last_user(state: &Path) -> Option<String> {
@@ -43,7 +43,7 @@ pub(super) fn remember(state: &Path, user: &str, name: &str) {
     }
 }
 
-/// Asks who is chatting. Enter alone takes the name of the account on this machine.
+/// Asks for the user name. The default is the name of the operating system account.
 pub(super) async fn ask_name() -> Result<String, Failure> {
     let account = std::env::var("USER").ok().and_then(|name| FullName::fold(&name).ok());
     let account = account.map(|name| name.to_string());
@@ -62,13 +62,13 @@ pub(super) async fn ask_name() -> Result<String, Failure> {
 /// Gets the password and logs in. An unknown user may register.
 ///
 /// # Errors
-/// The user gives up, or the servers refuse for good.
+/// The user gives up, or the servers refuse permanently.
 pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Result<(), Failure> {
     for _ in 0..ATTEMPTS {
         if config.account.password.is_none() {
             ask_password(args, &mut config.account).await?;
         }
-        let refusal = match timeout(LOGIN, enroll(config)).await {
+        let refusal = match timeout(LOGIN_TIMEOUT, enroll(config)).await {
             Ok(Ok(())) | Err(_) => return Ok(()),
             Ok(Err(ClientError::Refused(refusal))) => refusal,
             Ok(Err(why)) => return Err(why.into()),
@@ -111,7 +111,7 @@ pub(super) fn check_reserved(name: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The servers do not say whether a name exists, so the user says whether it is new.
+/// The servers do not say whether a name exists, so ask the user whether to register it.
 async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> {
     let name = &config.account.name;
     let question =
@@ -139,8 +139,8 @@ async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
     if !config.state_dir.as_deref().is_some_and(is_free) {
         let mut second = config.clone();
         second.account.register = false;
-        // Without it, the next chat asks for the password.
-        if let Ok(Ok(second)) = timeout(SECOND_LOGIN, try_log_in(second)).await {
+        // A failure is ignored: the next chat then asks for the password.
+        if let Ok(Ok(second)) = timeout(SECOND_LOGIN_TIMEOUT, try_log_in(second)).await {
             second.close().await;
         }
     }

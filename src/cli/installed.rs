@@ -20,7 +20,7 @@ pub(super) struct Machine {
     pub file: Option<PathBuf>,
     /// The valid settings of the installed server, unless `file` is not its `nodes.conf`.
     pub settings: Option<Settings>,
-    /// Errors in these settings. They do not keep anybody from asking a running server.
+    /// Errors in these settings. Commands that only query a running server ignore them.
     errors: Vec<ConfigError>,
 }
 
@@ -97,7 +97,7 @@ impl Machine {
         Ok(self.setting(|s| &s.store).unwrap_or_else(|| nodes.store.clone()))
     }
 
-    /// Fails if the settings say where another server keeps its data.
+    /// Fails if the data directory in the settings belongs to a server other than `node_id`.
     pub(super) fn check_is_of(&self, node_id: u32) -> Result<(), Failure> {
         match self.setting(|s| &s.node) {
             Some(own) if own != node_id && self.setting(|s| &s.data).is_some() => {
@@ -160,7 +160,7 @@ impl Machine {
 }
 
 /// The settings that the installed server reads. `RUSTCHAT_NODES` chooses a cluster for one
-/// command, so it is none of them.
+/// command, so it is left out.
 pub(super) fn sources() -> Sources {
     let mut sources = SettingArgs::default().sources();
     sources.environment.retain(|(name, _)| name != NODES_VARIABLE);
@@ -189,7 +189,7 @@ fn reachable(ip: IpAddr) -> IpAddr {
     }
 }
 
-/// A server takes admin commands on its own address if that is a loopback one, else on 127.0.0.1.
+/// A server accepts admin commands on its own address if that is a loopback one, else on 127.0.0.1.
 fn on_loopback(ip: Option<IpAddr>, port: u16) -> String {
     let ip = ip.filter(IpAddr::is_loopback).unwrap_or(Ipv4Addr::LOCALHOST.into());
     SocketAddr::new(ip, port).to_string()

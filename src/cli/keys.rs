@@ -23,7 +23,7 @@ pub struct KeysArgs {
 }
 
 #[derive(Clone, Debug, Args)]
-pub struct PlaceArgs {
+pub struct KeyDirArgs {
     /// Directory of the keys [default: `keys` beside nodes.conf]
     #[arg(long, value_name = "DIR")]
     pub keys: Option<PathBuf>,
@@ -38,7 +38,7 @@ pub enum KeysCommand {
     /// Create the cluster's certificate authority, once, and a key for every server in nodes.conf
     Init {
         #[command(flatten)]
-        place: PlaceArgs,
+        place: KeyDirArgs,
         /// Name of the cluster [default: from nodes.conf]
         #[arg(long, value_name = "NAME")]
         cluster: Option<String>,
@@ -48,17 +48,17 @@ pub enum KeysCommand {
         /// Node ID of the server
         #[arg(value_name = "ID")]
         node_id: u32,
-        /// Replace its present key; a running server loads the new one by itself
+        /// Replace its current key; a running server loads the new one by itself
         #[arg(long)]
         renew: bool,
         #[command(flatten)]
-        place: PlaceArgs,
+        place: KeyDirArgs,
     },
     /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
     /// clients on this machine trust
     Show {
         #[command(flatten)]
-        place: PlaceArgs,
+        place: KeyDirArgs,
         /// Directory with the clients' data [default: the user's state directory]
         #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE")]
         state: Option<PathBuf>,
@@ -82,7 +82,7 @@ pub(super) fn run(command: &KeysCommand) -> Outcome {
     }
 }
 
-impl PlaceArgs {
+impl KeyDirArgs {
     fn dir(&self) -> Result<PathBuf, Failure> {
         if let Some(dir) = &self.keys {
             return Ok(dir.clone());
@@ -99,7 +99,7 @@ fn of_one(machine: &Machine) -> Option<PathBuf> {
     Some(keys_of_data(&data)).filter(|dir| dir.is_dir())
 }
 
-fn init(place: &PlaceArgs, cluster: Option<&str>) -> Outcome {
+fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
     let machine = Machine::find(place.nodes.as_deref())?;
     // A name alone means a new cluster, not the installed one.
     let is_new = cluster.is_some() && machine.file != named_file(place.nodes.as_deref());
@@ -177,7 +177,7 @@ fn print(lines: &[String]) -> Outcome {
     Ok(End::Done)
 }
 
-fn node(node_id: u32, renew: bool, place: &PlaceArgs) -> Outcome {
+fn node(node_id: u32, renew: bool, place: &KeyDirArgs) -> Outcome {
     if !(1..=crate::limits::MAX_NODE_ID).contains(&node_id) {
         let text = format!("a node ID is a number from 1 to {}", crate::limits::MAX_NODE_ID);
         return Err(Failure::usage(text));
@@ -205,7 +205,7 @@ fn node(node_id: u32, renew: bool, place: &PlaceArgs) -> Outcome {
     print(&[format!("{}: for server {node_id}", made.display())])
 }
 
-fn show(place: &PlaceArgs, state: Option<&Path>) -> Outcome {
+fn show(place: &KeyDirArgs, state: Option<&Path>) -> Outcome {
     let dir = place.dir()?;
     let mut out = output();
     let mut found = false;

@@ -16,7 +16,6 @@ const LINES: usize = 256;
 const WINDOW: usize = limits::BODY_BYTES + 2;
 /// More space than the decoder needs for one character.
 const SPARE: usize = 16;
-/// Replaces invalid bytes.
 const REPLACEMENT: char = '\u{fffd}';
 
 /// A line, or a part of a line that is too long for one message.
@@ -27,9 +26,9 @@ pub(super) struct Piece {
     /// Line number, from 1.
     pub line: u64,
     /// Whether the line continues in the next piece.
-    pub goes_on: bool,
+    pub continues: bool,
     /// Whether invalid bytes were replaced.
-    pub odd: bool,
+    pub invalid: bool,
 }
 
 #[derive(Debug)]
@@ -49,7 +48,7 @@ pub(super) struct Lines<R> {
     /// Decoded text that was not returned yet.
     text: String,
     /// Positions in `text` at which invalid bytes were replaced.
-    odd: VecDeque<usize>,
+    invalid: VecDeque<usize>,
     /// Number of lines read completely so far.
     lines: u64,
     /// Whether the beginning of the first line in `text` was returned already.
@@ -65,7 +64,7 @@ struct Cut {
     length: usize,
     /// Length of the line ending after it in bytes.
     end: usize,
-    goes_on: bool,
+    continues: bool,
 }
 
 impl<R: AsyncRead + Unpin> Lines<R> {
@@ -75,7 +74,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             input: BufReader::with_capacity(INPUT, input),
             decoder: None,
             text: String::new(),
-            odd: VecDeque::new(),
+            invalid: VecDeque::new(),
             lines: 0,
             within: false,
             ended: false,
@@ -112,7 +111,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
                 DecoderResult::InputEmpty => break,
                 DecoderResult::OutputFull => {}
                 DecoderResult::Malformed(..) => {
-                    self.odd.push_back(text.len());
+                    self.invalid.push_back(text.len());
                     text.push(REPLACEMENT);
                 }
             }
@@ -131,26 +130,26 @@ impl<R: AsyncRead + Unpin> Lines<R> {
                 at += rest.len() - rest.trim_start_matches('\0').len();
             }
             let rest = self.text.get(at..).unwrap_or_default();
-            let Some(Cut { length, end, goes_on }) = self.cut(rest) else { break };
+            let Some(Cut { length, end, continues }) = self.cut(rest) else { break };
             let text = rest.get(..length).unwrap_or_default();
             let text = if self.whole { text.replace("\r\n", "\n") } else { text.to_owned() };
             at += length + end;
-            let mut odd = false;
-            while self.odd.front().is_some_and(|place| *place < at) {
-                odd = self.odd.pop_front().is_some();
+            let mut invalid = false;
+            while self.invalid.front().is_some_and(|place| *place < at) {
+                invalid = self.invalid.pop_front().is_some();
             }
             if !text.trim_matches(|c: char| c.is_whitespace() || c == '\0').is_empty() {
-                pieces.push(Piece { text, line: self.lines + 1, goes_on, odd });
+                pieces.push(Piece { text, line: self.lines + 1, continues, invalid });
             }
-            self.within = goes_on;
-            self.lines += u64::from(!goes_on);
+            self.within = continues;
+            self.lines += u64::from(!continues);
         }
         self.text.drain(..at);
-        self.odd.iter_mut().for_each(|place| *place -= at);
+        self.invalid.iter_mut().for_each(|place| *place -= at);
         pieces
     }
 
-    /// Finds the end of the next piece; `None` if that takes more input.
+    /// Finds the end of the next piece; `None` if more input is needed.
     fn cut(&self, rest: &str) -> Option<Cut> {
         let window = rest.as_bytes().get(..WINDOW).unwrap_or(rest.as_bytes());
         let end = window.iter().position(|byte| *byte == b'\n').filter(|_| !self.whole);
@@ -166,8 +165,8 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         };
         if (end.is_some() || over) && length <= limits::BODY_BYTES {
             let end = line.len() - length + usize::from(end.is_some());
-            // The last line ending has no line after it.
-            return (!rest.is_empty()).then_some(Cut { length, end, goes_on: false });
+            // If the input ends with a line ending, no empty line follows it.
+            return (!rest.is_empty()).then_some(Cut { length, end, continues: false });
         }
         let full = end.is_some() || window.len() == WINDOW || over;
         full.then(|| self.fit(rest))
@@ -180,7 +179,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         if self.whole
             && let Some(end) = rest.get(..most).and_then(|text| text.rfind('\n'))
         {
-            return Cut { length: end, end: 1, goes_on: true };
+            return Cut { length: end, end: 1, continues: true };
         }
         let mut cursor = GraphemeCursor::new(most, rest.len(), true);
         let before = match cursor.is_boundary(rest, 0) {
@@ -188,7 +187,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             _ => None,
         };
         let length = before.filter(|at| *at > 0).unwrap_or(most);
-        Cut { length, end: 0, goes_on: true }
+        Cut { length, end: 0, continues: true }
     }
 }
 
@@ -249,7 +248,7 @@ mod tests {
             (b"", &big),
         ] {
             let read = read(&[mark, bytes].concat(), false).await;
-            assert!(read.iter().all(|piece| !piece.odd), "{mark:?}");
+            assert!(read.iter().all(|piece| !piece.invalid), "{mark:?}");
             assert_eq!(read.into_iter().map(|piece| piece.text).collect::<Vec<_>>(), lines);
         }
     }
@@ -257,7 +256,7 @@ mod tests {
     #[tokio::test]
     async fn bytes_that_are_no_letters_are_replaced_and_reported() {
         let read = read(b"a\ncaf\xe9 x\n\xef\xbf\xbd\nend \xc3", false).await;
-        let found: Vec<_> = read.iter().map(|piece| (piece.text.as_str(), piece.odd)).collect();
+        let found: Vec<_> = read.iter().map(|piece| (piece.text.as_str(), piece.invalid)).collect();
         assert_eq!(
             found,
             [("a", false), ("caf\u{fffd} x", true), ("\u{fffd}", false), ("end \u{fffd}", true)]
@@ -292,7 +291,7 @@ mod tests {
             assert_eq!(whole, line);
             assert!(parts.iter().all(|piece| piece.text.len() <= near && piece.line == 2));
             assert!(parts.iter().all(|piece| !piece.text.starts_with(['\u{301}', '\u{200d}'])));
-            assert_eq!(parts.iter().filter(|piece| !piece.goes_on).count(), 1);
+            assert_eq!(parts.iter().filter(|piece| !piece.continues).count(), 1);
         }
     }
 

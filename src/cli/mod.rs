@@ -54,7 +54,7 @@ use std::io::Write;
 use std::time::Duration;
 
 /// How long a finished command waits for its blocking tasks.
-const LEFTOVERS: Duration = Duration::from_millis(500);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Runs a command and flushes its output. `main` turns the result into an exit code.
 pub fn run(command: Command) -> Outcome {
@@ -123,7 +123,7 @@ async fn interruptible(work: impl Future<Output = Outcome>) -> Outcome {
 
 /// Runs a command on a multi-threaded runtime.
 fn wait_for(work: impl Future<Output = Outcome>) -> Outcome {
-    until_done(work, LEFTOVERS)
+    until_done(work, SHUTDOWN_TIMEOUT)
 }
 
 /// Like [`wait_for`], with a limit for the blocking tasks that are left at the end. With zero, a

@@ -10,7 +10,7 @@ pub type Outcome = Result<End, Failure>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
     Done,
-    /// The cluster works, but something is missing or a check failed.
+    /// The cluster works but is degraded, a check failed, or the result is empty or incomplete.
     Degraded,
     NotServing,
     /// No server answered.

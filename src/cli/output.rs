@@ -52,7 +52,7 @@ impl Write for Output {
     }
 }
 
-/// The file that standard output is redirected to, if the system tells.
+/// The file that standard output is redirected to, if the system reports it.
 #[must_use]
 pub(super) fn file() -> Option<PathBuf> {
     // For a pipe the link reads `pipe:[…]`.

@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 
 /// Longest JSON object, which is held until its line ends.
 const OBJECT_BYTES: usize = 1024 * 1024;
-/// The input pauses while this many messages have no outcome: each change lists them all.
+/// The input pauses while this many messages have no outcome, because every change scans all of
+/// them.
 const MAX_PENDING: usize = 1024;
 
 /// A line of JSON. Its keys are those that `--json` prints.
@@ -53,7 +54,7 @@ impl Request {
 }
 
 /// Messages for one recipient, each with the number of its line.
-struct Addressed {
+struct RecipientBatch {
     to: Recipient,
     bodies: Vec<(u64, Body)>,
 }
@@ -68,7 +69,7 @@ struct Input {
     /// The line of the last piece.
     line: u64,
     /// Messages without an outcome, with their lines.
-    under_way: BTreeMap<LocalId, u64>,
+    in_flight: BTreeMap<LocalId, u64>,
     /// The first line that was not sent.
     failed: Option<(u64, Kind)>,
 }
@@ -81,12 +82,12 @@ pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -
         None => None,
     };
     let mut changes = client.changes();
-    let (object, under_way) = (String::new(), BTreeMap::new());
-    let mut input = Input { client, default, json, object, line: 0, under_way, failed: None };
+    let (object, in_flight) = (String::new(), BTreeMap::new());
+    let mut input = Input { client, default, json, object, line: 0, in_flight, failed: None };
     let (mut lines, mut is_open) = (Lines::new(tokio::io::stdin(), false), true);
-    while is_open || !input.under_way.is_empty() {
+    while is_open || !input.in_flight.is_empty() {
         tokio::select! {
-            batch = lines.next(), if is_open && input.under_way.len() < MAX_PENDING => {
+            batch = lines.next(), if is_open && input.in_flight.len() < MAX_PENDING => {
                 let batch = batch?;
                 is_open = !batch.last;
                 input.write(batch.pieces).await?;
@@ -105,7 +106,7 @@ pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -
 impl Input {
     /// Stores the messages, with one disk write for consecutive ones to the same recipient.
     async fn write(&mut self, pieces: Vec<Piece>) -> Result<(), Failure> {
-        let mut groups: Vec<Addressed> = Vec::new();
+        let mut groups: Vec<RecipientBatch> = Vec::new();
         for piece in pieces {
             let Some(request) = self.request(piece) else { continue };
             match (request.and_then(|request| self.address(&request)), groups.last_mut()) {
@@ -114,11 +115,11 @@ impl Input {
                 (Err(why), _) => self.fail(self.line, Kind::Data, &why),
             }
         }
-        for Addressed { to, bodies } in groups {
+        for RecipientBatch { to, bodies } in groups {
             let (lines, bodies): (Vec<_>, Vec<_>) = bodies.into_iter().unzip();
             self.client.room().await;
             let ids = self.client.write_many(to, bodies).await?;
-            self.under_way.extend(ids.into_iter().zip(lines));
+            self.in_flight.extend(ids.into_iter().zip(lines));
         }
         Ok(())
     }
@@ -133,24 +134,24 @@ impl Input {
         if self.object.len() <= OBJECT_BYTES {
             self.object.push_str(&piece.text);
         }
-        (!piece.goes_on).then(|| match std::mem::take(&mut self.object) {
+        (!piece.continues).then(|| match std::mem::take(&mut self.object) {
             object if object.len() > OBJECT_BYTES => Err("it has over 1 MiB".to_owned()),
             object => serde_json::from_str(&object).map_err(|why| format!("invalid JSON: {why}")),
         })
     }
 
-    fn address(&self, request: &Request) -> Result<Addressed, String> {
+    fn address(&self, request: &Request) -> Result<RecipientBatch, String> {
         let to = match &request.to {
             Some(name) => talk::full_name("to", name).map_err(|why| why.to_string())?.into(),
             None => self.default.clone().ok_or("name its recipient with the key \"to\"")?,
         };
         let bodies = request.bodies()?.into_iter().map(|body| (self.line, body)).collect();
-        Ok(Addressed { to, bodies })
+        Ok(RecipientBatch { to, bodies })
     }
 
     /// Forgets committed messages, and reports refused ones.
     async fn settle(&mut self) -> Result<(), Failure> {
-        let before = std::mem::take(&mut self.under_way);
+        let before = std::mem::take(&mut self.in_flight);
         for message in self.client.waiting() {
             let Some(&line) = before.get(&message.id) else { continue };
             match message.state {
@@ -160,7 +161,7 @@ impl Input {
                 }
                 WaitingState::Accepted { .. } => {}
                 WaitingState::Held | WaitingState::Sent { .. } => {
-                    self.under_way.insert(message.id, line);
+                    self.in_flight.insert(message.id, line);
                 }
             }
         }

@@ -13,7 +13,7 @@ use clap::Args;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, Default, Args)]
-pub struct PlaceArgs {
+pub struct DataLocationArgs {
     /// Data directory of the server [default: where `serve` keeps it]
     #[arg(long, value_name = "DIR", conflicts_with = "store")]
     pub data: Option<PathBuf>,
@@ -29,7 +29,7 @@ pub struct PlaceArgs {
     pub nodes: Option<PathBuf>,
 }
 
-impl PlaceArgs {
+impl DataLocationArgs {
     /// Returns the directory or database that `serve` would use with the same options.
     pub fn find(&self) -> Result<DataLocation, Failure> {
         find(self.data.as_deref(), self.store.as_deref(), self.node, self.nodes.as_deref())

@@ -5,7 +5,7 @@ use super::lines::{Batch, Piece};
 use serde_json::{Value, json};
 use std::collections::VecDeque;
 
-/// Stands in for message numbers that are not known yet. No device sends this many messages.
+/// Placeholder for message numbers that are not known yet. No device sends this many messages.
 const UNNUMBERED: u64 = u64::MAX / 2;
 
 #[derive(Clone, Debug, Default)]
@@ -31,7 +31,7 @@ impl Progress {
     pub(super) fn took(&mut self, first: u64, pieces: &[Piece], lines: u64) {
         self.waiting.extend((first..).zip(pieces.iter().map(|piece| piece.line)));
         self.taken = lines;
-        self.part = pieces.last().map_or(self.part, |piece| piece.goes_on);
+        self.part = pieces.last().map_or(self.part, |piece| piece.continues);
     }
 
     /// Records that the lines of `batch` are in the outbox, with message numbers not known yet.
@@ -83,7 +83,7 @@ impl Progress {
         }
         let next = taken + 1;
         said.push(match (self.part, taken) {
-            (true, _) => format!("line {next} was taken in part, the rest was not read"),
+            (true, _) => format!("line {next} was read in part, the rest was not read"),
             (false, 0) => "no line was read, so none will be sent".to_owned(),
             (false, _) => format!("input from line {next} on was not read"),
         });
@@ -106,8 +106,8 @@ fn lines(first: u64, last: u64) -> String {
 mod tests {
     use super::*;
 
-    fn piece(line: u64, goes_on: bool) -> Piece {
-        Piece { text: "x".to_owned(), line, goes_on, odd: false }
+    fn piece(line: u64, continues: bool) -> Piece {
+        Piece { text: "x".to_owned(), line, continues, invalid: false }
     }
 
     #[test]
@@ -116,9 +116,9 @@ mod tests {
         assert_eq!(progress.text(), "no line was read, so none will be sent");
         // Line 2 is blank, line 4 has two parts, and only one part of line 6 is there.
         let pieces = [(1, false), (3, false), (4, true), (4, false), (5, false), (6, true)];
-        progress.took(11, &pieces.map(|(line, goes_on)| piece(line, goes_on)), 5);
+        progress.took(11, &pieces.map(|(line, continues)| piece(line, continues)), 5);
         let outbox = "in the outbox; the next chat of this user on this machine sends them";
-        let rest = "line 6 was taken in part, the rest was not read";
+        let rest = "line 6 was read in part, the rest was not read";
         assert_eq!(progress.text(), format!("lines 1 to 5 are {outbox}; {rest}"));
         assert_eq!([10, 14, 17].map(|number| progress.line_of(number)), [None, Some(4), None]);
         progress.settled(13);

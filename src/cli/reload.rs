@@ -13,7 +13,7 @@ const LIVE: [&str; 5] = ["log.level", "capacity", "copies", "repair_after", "mov
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct SettingChange {
     key: String,
-    /// Old value, without secrets. So is `to`.
+    /// Old value. Neither this nor `to` contains secrets.
     from: String,
     to: String,
 }

@@ -1,5 +1,5 @@
-//! `rustchat search WORDS`: prints the messages that match, the newest first, while the server
-//! still looks.
+//! `rustchat search WORDS`: prints the messages that match, the newest first, as the server finds
+//! them.
 
 use super::args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
@@ -14,8 +14,8 @@ use clap::Args;
 use jiff::tz::TimeZone;
 use std::io::{self, Write};
 
-/// The most messages that the servers return.
-const MOST: i64 = limits::SEARCH_RESULTS as i64;
+/// Maximum number of results that a server returns.
+const MAX_LIMIT: i64 = limits::SEARCH_RESULTS as i64;
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
@@ -31,7 +31,7 @@ pub struct SearchArgs {
     #[arg(long)]
     pub json: bool,
     /// Print at most N messages
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=MOST))]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=MAX_LIMIT))]
     pub limit: u32,
 }
 

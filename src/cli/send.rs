@@ -24,9 +24,9 @@ use tokio::time::timeout;
 
 /// How long to wait for further input after the time limit. Data that is already in the pipe
 /// arrives within this time.
-const ARRIVED: Duration = Duration::from_millis(100);
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long to wait for earlier messages to the same recipient, which go first.
-const EARLIER: Duration = Duration::from_secs(10);
+const EARLIER_SENDS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Sends standard input to the user or room named by `--send`. Joins the room if necessary.
 ///
@@ -34,7 +34,7 @@ const EARLIER: Duration = Duration::from_secs(10);
 /// were changed or split (after all are committed), and with 75 if a signal or `--within` stops it
 /// before everything is committed.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
-    // An edit or a reaction is one text.
+    // An edit or a reaction uses all of the input as one text.
     let args = &ChatArgs { whole: args.whole || is_change(args), ..args.clone() };
     let to = talk::full_name("--send", args.send.as_deref().unwrap_or_default())?;
     let mut signals = Signals::new()?;
@@ -83,7 +83,7 @@ async fn send(
     sending.insert(Sending::new(talk, args, to)).run(input(args)).await
 }
 
-/// Whether one message is changed, instead of new ones being sent.
+/// Whether the command edits, deletes or reacts to a message instead of sending new ones.
 const fn is_change(args: &ChatArgs) -> bool {
     args.edit.is_some() || args.delete.is_some() || args.react.is_some()
 }
@@ -97,7 +97,7 @@ fn input(args: &ChatArgs) -> Box<dyn AsyncRead + Send + Unpin> {
 /// recipient.
 async fn keep(client: &Client, to: &str, args: &ChatArgs, progress: &mut Progress) {
     let mut lines = Lines::new(input(args), args.whole);
-    while let Ok(Ok(batch)) = timeout(ARRIVED, lines.next()).await {
+    while let Ok(Ok(batch)) = timeout(DRAIN_TIMEOUT, lines.next()).await {
         let kept = match bodies(args, &batch.pieces) {
             Ok(bodies) if !bodies.is_empty() => {
                 client.write_many(to, bodies).await.map(drop).map_err(Failure::from)
@@ -131,13 +131,13 @@ async fn earlier_first(client: &Client, to: &str, target: Target) {
             }
         }
     };
-    drop(timeout(EARLIER, sent).await);
+    drop(timeout(EARLIER_SENDS_TIMEOUT, sent).await);
 }
 
-/// Makes messages of the input. Fails if a change of a message does not fit into one, or if there
-/// is no emoji of the name given as a reaction.
+/// Converts the input into message bodies. Fails if an edit or a reaction needs more than one
+/// message, or if a reaction names an unknown emoji.
 fn bodies(args: &ChatArgs, pieces: &[Piece]) -> Result<Vec<Body>, Failure> {
-    if is_change(args) && pieces.iter().any(|piece| piece.goes_on) {
+    if is_change(args) && pieces.iter().any(|piece| piece.continues) {
         return Err(ClientError::Refused(Refusal::BodySize).into());
     }
     let body = |piece: &Piece| -> Result<Body, Failure> {
@@ -182,7 +182,7 @@ struct Sending {
 #[derive(Debug, Default)]
 struct AlteredLines {
     /// Lines with replaced bytes: how many, and the first one.
-    odd: (u64, u64),
+    invalid: (u64, u64),
     /// Lines that were split: how many, and the first one.
     long: (u64, u64),
 }
@@ -197,20 +197,20 @@ impl AlteredLines {
             }
             *count += 1;
         };
-        if piece.odd {
-            count(&mut self.odd, "is not UTF-8: invalid bytes are sent as \u{fffd}");
+        if piece.invalid {
+            count(&mut self.invalid, "is not UTF-8: invalid bytes are sent as \u{fffd}");
         }
-        if piece.goes_on {
+        if piece.continues {
             count(&mut self.long, "is too long for one message (16 KiB): it is sent in parts");
         }
     }
 
     fn failure(&self) -> Option<Failure> {
-        let (odd, long) = (self.odd, self.long);
-        let odd =
-            (odd.0 > 0).then(|| format!("invalid bytes were replaced (first in line {})", odd.1));
+        let (invalid, long) = (self.invalid, self.long);
+        let invalid = (invalid.0 > 0)
+            .then(|| format!("invalid bytes were replaced (first in line {})", invalid.1));
         let long = (long.0 > 0).then(|| format!("long lines were split (first: line {})", long.1));
-        let what: Vec<_> = odd.into_iter().chain(long).collect();
+        let what: Vec<_> = invalid.into_iter().chain(long).collect();
         let text = format!("everything is committed, but {}", what.join(" and "));
         (!what.is_empty()).then(|| Failure::text(Kind::Data, text))
     }
@@ -299,7 +299,8 @@ impl Sending {
                 let mut out = output();
                 for offset in 0..count {
                     let number = first_number + offset;
-                    // The others are from an earlier run or from the chat interface.
+                    // Messages without an input line are from an earlier run or from the chat
+                    // interface.
                     let own = self.progress.line_of(number).is_some();
                     self.settle(number);
                     let message = self.waiting.remove(&number).filter(|_| own && self.args.json);
@@ -345,12 +346,12 @@ pub(super) async fn recipient(client: &Client, name: &str) -> Result<Target, Fai
 
 /// Looks the user up. Retries until a server, or the user's own cluster, answers.
 async fn look_up(client: &Client, name: &str) -> Result<FoundUser, Failure> {
-    let mut told = false;
+    let mut warned = false;
     loop {
         match client.lookup(name).await {
             Err(ClientError::Timeout) => {}
             Err(ClientError::Refused(why @ Refusal::Unreachable)) => {
-                if !std::mem::replace(&mut told, true) {
+                if !std::mem::replace(&mut warned, true) {
                     warn(&format!("{name}: {why}; trying again"));
                 }
                 tokio::time::sleep(talk::RETRY_DELAY).await;

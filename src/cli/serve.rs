@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 /// How often to check for a leader until there is one.
-const ASK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs one server until a signal stops it.
 pub(super) async fn run(args: &ServeArgs) -> Outcome {
@@ -48,7 +48,7 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     let log = start_log(&running)?;
     start.logs = true;
     if let Err(why) = server::admin::install() {
-        tracing::warn!(why, "no metrics");
+        tracing::warn!(why, "cannot set up metrics");
     }
     for warning in &running.settings.warnings {
         tracing::warn!("{warning}");
@@ -72,7 +72,7 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     let config = ServerConfig { keys, first_commands, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
-    let told = Box::pin(print_start(running.clone(), security, data.pristine, listening));
+    let announcement = Box::pin(print_start(running.clone(), security, data.pristine, listening));
     let served = Box::pin(server::run(config, stop.clone(), ready, pulse.clone()));
     let attend = ServerLoop {
         args,
@@ -85,13 +85,13 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
         hangups,
         stop,
     };
-    let end = attend.run(served, told).await;
+    let end = attend.run(served, announcement).await;
     drop(pulse);
     end
 }
 
-/// Waits for what must exist before anything on disk is changed: the data, or certainty that there
-/// never was any, and then the keys. Returns `None` if the server is told to stop.
+/// Waits for the data (unless this is a first start) and then for the keys, before anything on disk
+/// is changed. Returns `None` if the server is told to stop.
 async fn prepare(
     start: &mut Start<'_>,
     args: &ServeArgs,
@@ -106,7 +106,7 @@ async fn prepare(
     Ok(keys.map(|keys| (data, keys)))
 }
 
-/// Host names may resolve later. All other errors need a person.
+/// Classifies configuration errors: only unresolved host names are worth a retry.
 fn unready(wrong: Vec<ConfigError>) -> Unready {
     let mut lines: Vec<_> = wrong.iter().map(ToString::to_string).collect();
     lines.dedup();
@@ -129,7 +129,7 @@ fn open_files() {
     }
 }
 
-/// What the main task needs while the server runs.
+/// State of the main task while the server runs.
 struct ServerLoop<'a> {
     args: &'a ServeArgs,
     running: Effective,
@@ -147,15 +147,15 @@ impl ServerLoop<'_> {
     async fn run(
         mut self,
         mut served: impl Future<Output = Result<(), ServeError>> + Unpin,
-        mut told: impl Future<Output = ()> + Unpin,
+        mut announcement: impl Future<Output = ()> + Unpin,
     ) -> Outcome {
-        let mut all_told = false;
+        let mut announced = false;
         let mut reading: Option<JoinHandle<_>> = None;
         let mut deadline = None;
         loop {
             tokio::select! {
                 end = &mut served => return Ok(end.map(|()| End::Done)?),
-                () = &mut told, if !all_told => all_told = true,
+                () = &mut announcement, if !announced => announced = true,
                 // `changed` fails only without a sender, and the caller keeps one.
                 Ok(()) = self.liveness.changed() => {
                     let liveness = self.liveness.borrow_and_update().clone();
@@ -271,7 +271,7 @@ fn server_config(
     }
 }
 
-/// However the parent process ends, this process's standard input is closed.
+/// Cancels `stop` when standard input closes, which happens however the parent process ends.
 fn stop_with_stdin(stop: CancellationToken) {
     std::thread::spawn(move || {
         let mut stdin = std::io::stdin().lock();
@@ -298,11 +298,12 @@ async fn print_start(
     if let Some(key) = security.expected {
         print_line(&format!("key {key}"));
     }
-    let mut ask = tokio::time::interval(ASK);
+    let mut ask = tokio::time::interval(POLL_INTERVAL);
     ask.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         ask.tick().await;
-        let Ok(now) = status(&reachable(own).to_string(), ASK * 10, security).await else {
+        let Ok(now) = status(&reachable(own).to_string(), POLL_INTERVAL * 10, security).await
+        else {
             continue;
         };
         let Some(leader) = now.leader else { continue };

@@ -1,4 +1,4 @@
-//! The user and the directories of the systemd service, and commands that root repeats as that user.
+//! The systemd service's user and directories, and commands that root repeats as that user.
 
 use super::args::ServeArgs;
 use super::effective::Effective;
@@ -66,8 +66,8 @@ pub(super) fn rejoin_as_service(args: &ServeArgs) -> Result<(), Failure> {
     Err(Failure::config(format!("cannot run this as the service's user {}: {why}", user.name)))
 }
 
-/// If root, who can read every file, checks an installed server, runs this command again as the
-/// service's user. Returns the errors that user gets.
+/// When root checks an installed server, repeats the command as the service's user and returns that
+/// user's errors. Root can read every file, so it would miss wrong permissions.
 pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
     let installed = effective.keys.value.starts_with(CONFIG_DIR) || unit().is_some();
     let applies = installed && rustix::process::getuid().is_root();

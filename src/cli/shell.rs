@@ -1,4 +1,4 @@
-//! Words for commands that are printed to be pasted into a shell.
+//! Quoting for commands that are printed to be pasted into a shell.
 
 use crate::config::founded::absolute;
 use std::path::Path;
@@ -12,7 +12,7 @@ pub(super) fn word(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
-/// The path as a word that means the same in any directory.
+/// The absolute path, quoted if necessary.
 pub(super) fn path(path: &Path) -> String {
     word(&absolute(path).to_string_lossy())
 }

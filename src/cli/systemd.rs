@@ -23,7 +23,7 @@ const EXTEND_INTERVAL: Duration = Duration::from_secs(5);
 /// The service manager that started this process, if any.
 pub(super) struct Manager {
     socket: Option<String>,
-    core: Core,
+    core: Notifier,
 }
 
 impl Manager {
@@ -35,7 +35,7 @@ impl Manager {
             variable("WATCHDOG_PID").is_none_or(|pid| pid == std::process::id().to_string());
         let watchdog = variable("WATCHDOG_USEC").and_then(|text| text.parse().ok());
         let watchdog = watchdog.filter(|_| for_us).map(Duration::from_micros);
-        Self { socket: variable("NOTIFY_SOCKET"), core: Core::new(watchdog) }
+        Self { socket: variable("NOTIFY_SOCKET"), core: Notifier::new(watchdog) }
     }
 
     /// Reports the server's current state.
@@ -93,24 +93,24 @@ fn send(address: &str, words: &[u8]) -> io::Result<()> {
     socket.set_nonblocking(true)?;
     match address.strip_prefix('@') {
         None => socket.send_to(words, address).map(drop),
-        Some(name) => abstractly(&socket, name, words),
+        Some(name) => send_to_abstract(&socket, name, words),
     }
 }
 
 #[cfg(target_os = "linux")]
-fn abstractly(socket: &UnixDatagram, name: &str, words: &[u8]) -> io::Result<()> {
+fn send_to_abstract(socket: &UnixDatagram, name: &str, words: &[u8]) -> io::Result<()> {
     use std::os::linux::net::SocketAddrExt;
     let address = std::os::unix::net::SocketAddr::from_abstract_name(name)?;
     socket.send_to_addr(words, &address).map(drop)
 }
 
 #[cfg(not(target_os = "linux"))]
-fn abstractly(_: &UnixDatagram, _: &str, _: &[u8]) -> io::Result<()> {
+fn send_to_abstract(_: &UnixDatagram, _: &str, _: &[u8]) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Decides which notifications are due. Does no I/O.
-struct Core {
+struct Notifier {
     /// The service manager considers the server hung after this time without a notification.
     watchdog: Option<Duration>,
     ready: bool,
@@ -131,7 +131,7 @@ struct PendingChanges {
     status: Option<String>,
 }
 
-impl Core {
+impl Notifier {
     fn new(watchdog: Option<Duration>) -> Self {
         let (ready, stopping, beats) = (false, false, 0);
         Self {
@@ -237,7 +237,7 @@ mod tests {
         Liveness { beats, node: Some(node), ..Liveness::default() }
     }
 
-    fn say(core: &mut Core, liveness: &Liveness, now: Instant) -> Vec<String> {
+    fn say(core: &mut Notifier, liveness: &Liveness, now: Instant) -> Vec<String> {
         let words = core.on_liveness(liveness, now);
         core.notified(now);
         words
@@ -245,7 +245,7 @@ mod tests {
 
     #[test]
     fn ready_is_said_once_and_without_a_leader() {
-        let (mut core, now) = (Core::new(None), Instant::now());
+        let (mut core, now) = (Notifier::new(None), Instant::now());
         assert!(say(&mut core, &Liveness { beats: 1, ..Liveness::default() }, now).is_empty());
         let words = say(&mut core, &pulse(2, None), now);
         assert_eq!(words, ["READY=1", "STATUS=follower t42 no leader, 1 of 3 up lag 2"]);
@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn a_server_that_waits_is_not_ready_and_gets_more_time() {
-        let (mut core, now) = (Core::new(Some(Duration::from_secs(30))), Instant::now());
+        let (mut core, now) = (Notifier::new(Some(Duration::from_secs(30))), Instant::now());
         let waits =
             Liveness { beats: 1, unavailable: Some("no network".into()), ..Liveness::default() };
         let words = say(&mut core, &waits, now);
@@ -269,7 +269,7 @@ mod tests {
 
     #[test]
     fn a_failed_notification_is_sent_again() {
-        let (mut core, now) = (Core::new(Some(Duration::from_secs(4))), Instant::now());
+        let (mut core, now) = (Notifier::new(Some(Duration::from_secs(4))), Instant::now());
         let words = core.on_liveness(&pulse(1, None), now);
         assert_eq!(words.len(), 3, "{words:?}");
         assert_eq!(core.on_liveness(&pulse(2, None), now), words);
@@ -278,7 +278,7 @@ mod tests {
     #[test]
     fn the_watchdog_is_fed_by_beats_alone() {
         let every = Duration::from_secs(4);
-        let (mut core, mut now) = (Core::new(Some(every)), Instant::now());
+        let (mut core, mut now) = (Notifier::new(Some(every)), Instant::now());
         let mut fed = |beats, leader, after| {
             now += after;
             say(&mut core, &pulse(beats, leader), now).contains(&"WATCHDOG=1".to_owned())
@@ -292,7 +292,7 @@ mod tests {
 
     #[test]
     fn the_status_follows_but_not_at_every_change() {
-        let (mut core, now) = (Core::new(None), Instant::now());
+        let (mut core, now) = (Notifier::new(None), Instant::now());
         say(&mut core, &pulse(1, None), now);
         let next = pulse(2, Some(2));
         assert!(say(&mut core, &next, now + STATUS_INTERVAL / 2).is_empty());

@@ -21,11 +21,11 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 /// Maximum number of events printed before the read markers advance.
-const TOGETHER: usize = 256;
+const BATCH_EVENTS: usize = 256;
 /// How long the current output may take to finish after a stop.
-const LAST: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Output size in bytes at which it is printed, however few events it holds.
-const TEXT: usize = 256 * 1024;
+const BATCH_BYTES: usize = 256 * 1024;
 
 /// Prints the messages of all conversations, or of one with a user or in a room. Joins that room if
 /// necessary.
@@ -51,7 +51,7 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         }
     };
     let client = talk.client.clone();
-    let mut printing = Printing::default();
+    let mut printing = PendingOutput::default();
     let work = async {
         if args.pipe {
             return Box::pin(print_and_send(&mut talk, with, args, &mut printing)).await;
@@ -68,7 +68,7 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         () = signals.next() => Ok(End::Done),
     };
     // Mark the last printed messages as read, too.
-    let noted = timeout(LAST, printing.end(&client)).await;
+    let noted = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
     drop(talk);
     client.close().await;
     match noted {
@@ -82,7 +82,7 @@ async fn print_and_send(
     talk: &mut ScriptClient,
     with: Option<String>,
     args: &ChatArgs,
-    printing: &mut Printing,
+    printing: &mut PendingOutput,
 ) -> Outcome {
     let mut sending = pin!(pipe::send_input(talk.client.clone(), with.clone(), args.json));
     {
@@ -95,13 +95,13 @@ async fn print_and_send(
                 }
                 return tokio::select! {
                     result = printed => result,
-                    // Not earlier, because watching the output keeps it open.
+                    // Watch the reader only from here on: watching keeps the output open.
                     () = reader_left() => sent,
                 };
             }
         };
     }
-    // Closes the output, since a script may go on until its own input ends.
+    // Closes the output, since a script may keep running until its own input ends.
     printing.end(&talk.client).await?;
     rustix::stdio::dup2_stdout(std::fs::File::create("/dev/null")?).map_err(io::Error::from)?;
     loop {
@@ -132,7 +132,7 @@ async fn enter(client: Client, name: Option<String>) -> Failure {
 
 /// Which conversations are printed.
 #[derive(Debug, Default)]
-struct Choice {
+struct Selection {
     /// `None` for all.
     name: Option<String>,
     /// The conversation with that name. A room may get another name later.
@@ -141,12 +141,12 @@ struct Choice {
     left: Option<String>,
 }
 
-impl Choice {
+impl Selection {
     fn takes(&self, id: ConversationId) -> bool {
         self.name.is_none() || self.id == Some(id)
     }
 
-    /// Looks for the chosen conversation in what the server tells about them.
+    /// Updates the selection from a conversation that the server reports.
     fn learn(&mut self, talk: &ScriptClient, info: &ConversationInfo) {
         let Some(name) = &self.name else { return };
         if self.id.is_none() && talk.is_named(info, name) {
@@ -163,19 +163,20 @@ async fn print_all(
     talk: &mut ScriptClient,
     name: Option<String>,
     args: &ChatArgs,
-    printing: &mut Printing,
+    printing: &mut PendingOutput,
 ) -> Outcome {
-    let mut choice = Choice { name, ..Choice::default() };
-    let mut before = Before::default();
+    let mut choice = Selection { name, ..Selection::default() };
+    let mut before = PrintedBeforeRestore::default();
     let mut wanted = args.count.unwrap_or(u64::MAX);
     while wanted > 0 {
         let mut event = Some(talk.next().await?);
         let (mut printed, mut text) = (BTreeMap::new(), Vec::new());
-        let mut left = TOGETHER;
+        let mut left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
                 ClientEvent::Restored { began_ms, had, .. } => {
-                    before = Before::new(began_ms, &had, &std::mem::take(&mut printed));
+                    before =
+                        PrintedBeforeRestore::new(began_ms, &had, &std::mem::take(&mut printed));
                     choice.id = None;
                     talk.client.forget_have()?;
                 }
@@ -194,7 +195,7 @@ async fn print_all(
                 _ => {}
             }
             left -= 1;
-            if left > 0 && wanted > 0 && text.len() < TEXT && choice.left.is_none() {
+            if left > 0 && wanted > 0 && text.len() < BATCH_BYTES && choice.left.is_none() {
                 event = talk.try_next()?;
             }
         }
@@ -209,8 +210,8 @@ async fn print_all(
     Ok(End::Done)
 }
 
-/// Removes what follows the first `most` messages, and returns how many are left. Notes about a
-/// room do not count, nor do edits, deletions and reactions.
+/// Truncates the run after `most` messages, and returns how many it keeps. Notes about a room do
+/// not count, nor do edits, deletions and reactions.
 fn limit(run: &mut Run, most: u64) -> u64 {
     let mut count = 0;
     let next = run.bodies.iter().position(|body| {
@@ -223,12 +224,12 @@ fn limit(run: &mut Run, most: u64) -> u64 {
 
 /// Output that is being written, and the read markers to set once it is.
 #[derive(Default)]
-struct Printing {
+struct PendingOutput {
     writes: Option<JoinHandle<io::Result<bool>>>,
     seqs: BTreeMap<ConversationId, u64>,
 }
 
-impl Printing {
+impl PendingOutput {
     /// Starts writing in the background, so that a slow reader does not delay anything else, such
     /// as signals.
     fn begin(&mut self, text: Vec<u8>, seqs: BTreeMap<ConversationId, u64>) {
@@ -262,12 +263,12 @@ impl Printing {
 /// The messages printed before the cluster was restored to an earlier state. Those that survived
 /// arrive again with the same sequence numbers, and are not printed twice.
 #[derive(Default)]
-struct Before {
+struct PrintedBeforeRestore {
     began_ms: u64,
     had: BTreeMap<ConversationId, u64>,
 }
 
-impl Before {
+impl PrintedBeforeRestore {
     fn new(
         began_ms: u64,
         had: &BTreeMap<ConversationId, u64>,

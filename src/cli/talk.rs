@@ -1,4 +1,4 @@
-//! Shared by the commands of users: logging in, receiving events and printing messages.
+//! Shared by the commands for chat users: logging in, receiving events and printing messages.
 
 use super::args::{ChatArgs, ConnectArgs};
 use super::chat;
@@ -37,7 +37,7 @@ pub(super) struct ScriptClient {
     /// Events received before the login was complete.
     first: VecDeque<ClientEvent>,
     conversations: BTreeMap<ConversationId, ConversationInfo>,
-    complained: Option<String>,
+    last_warning: Option<String>,
 }
 
 impl ScriptClient {
@@ -46,8 +46,8 @@ impl ScriptClient {
         Self::start_client(args, &mut None).await
     }
 
-    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since it
-    /// accepts messages already.
+    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since
+    /// it accepts messages already.
     pub(super) async fn start_client(
         args: &ChatArgs,
         started: &mut Option<Client>,
@@ -97,11 +97,11 @@ impl ScriptClient {
         // as delivered.
         client.mark_by_hand();
         let mut first = VecDeque::new();
-        let mut complained = None;
+        let mut last_warning = None;
         while let Some(event) = events.recv().await {
             match &event {
                 ClientEvent::Connection(ready @ Connection::Ready { user, .. }) => {
-                    complain(ready, &mut complained);
+                    warn_connection(ready, &mut last_warning);
                     let (me, conversations) = (*user, BTreeMap::new());
                     // Read this after the login only: messages get new numbers if the cluster was
                     // restored.
@@ -115,13 +115,15 @@ impl ScriptClient {
                         live: false,
                         first,
                         conversations,
-                        complained,
+                        last_warning,
                     });
                 }
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
-                ClientEvent::Connection(connection) => complain(connection, &mut complained),
+                ClientEvent::Connection(connection) => {
+                    warn_connection(connection, &mut last_warning)
+                }
                 ClientEvent::Restored { backup, .. } => {
-                    tell_restored(*backup);
+                    warn_restored(*backup);
                     first.push_back(event);
                 }
                 _ => first.push_back(event),
@@ -161,8 +163,10 @@ impl ScriptClient {
                 self.conversations.insert(info.id, info.clone());
             }
             ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
-            ClientEvent::Connection(connection) => complain(connection, &mut self.complained),
-            ClientEvent::Restored { backup, .. } if self.live => tell_restored(*backup),
+            ClientEvent::Connection(connection) => {
+                warn_connection(connection, &mut self.last_warning)
+            }
+            ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
             _ => {}
         }
         Ok(())
@@ -210,15 +214,15 @@ fn room_name(info: &ConversationInfo) -> Option<String> {
     (info.kind == ConversationKind::Room).then(|| format!("#{}", info.title))
 }
 
-/// Finds a room and joins it, unless the user is in it. Waits until a server answers and there are
-/// rooms.
+/// Finds a room and joins it, unless the user is in it. Retries until a server answers and the
+/// cluster supports rooms.
 pub(super) async fn join(client: &Client, room: &str) -> Result<ConversationId, Failure> {
-    let mut told = false;
+    let mut warned = false;
     loop {
         match client.join_room(room).await {
             Err(ClientError::Timeout) => {}
             Err(ClientError::Refused(why @ Refusal::NotUpgraded)) => {
-                if !std::mem::replace(&mut told, true) {
+                if !std::mem::replace(&mut warned, true) {
                     chat::print_line(&format!("{room}: {why}; trying again"));
                 }
                 tokio::time::sleep(RETRY_DELAY).await;
@@ -244,10 +248,10 @@ fn options(args: &ChatArgs) -> StartOptions {
 }
 
 /// Reports a connection problem on standard error, once until the client is connected again.
-fn complain(connection: &Connection, complained: &mut Option<String>) {
+fn warn_connection(connection: &Connection, last_warning: &mut Option<String>) {
     match connection {
         Connection::Ready { cluster, via, .. } => {
-            *complained = None;
+            *last_warning = None;
             if let Some(via) = via {
                 let (home, by) = (printable(cluster), printable(&via.cluster));
                 let node_id = via.seat;
@@ -255,26 +259,26 @@ fn complain(connection: &Connection, complained: &mut Option<String>) {
                 drop(writeln!(io::stderr().lock(), "rustchat: {home} via {by} n{node_id}"));
             }
         }
-        Connection::Away { home, via, .. } if complained.is_none() => {
+        Connection::Away { home, via, .. } if last_warning.is_none() => {
             let (home, via) = (printable(home), printable(via));
             let text = format!(
                 "rustchat: {home} cannot be reached through {via}; unsent messages wait here until it \
                  answers"
             );
             drop(writeln!(io::stderr().lock(), "{text}"));
-            *complained = Some(text);
+            *last_warning = Some(text);
         }
-        Connection::Waiting { why, .. } if complained.is_none() => {
+        Connection::Waiting { why, .. } if last_warning.is_none() => {
             let text = format!("rustchat: {}; trying again", printable(why));
             drop(writeln!(io::stderr().lock(), "{text}"));
-            *complained = Some(text);
+            *last_warning = Some(text);
         }
         _ => {}
     }
 }
 
 /// Reports that the cluster was restored to an earlier state.
-fn tell_restored(backup: bool) {
+fn warn_restored(backup: bool) {
     let how =
         if backup { "restored from a backup" } else { "recovered from the data of one server" };
     let text = format!(

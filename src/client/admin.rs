@@ -101,12 +101,12 @@ pub(crate) struct Connection(SendRequest<Full<Bytes>>);
 impl Connection {
     pub(crate) async fn over(stream: Stream) -> io::Result<Self> {
         let (sender, driver) = handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-        // Its errors reach the request that they concern.
+        // Connection errors are reported to the affected request.
         tokio::spawn(driver);
         Ok(Self(sender))
     }
 
-    /// Whether it is still open, and takes another request.
+    /// Whether it is still open, and accepts another request.
     pub(crate) async fn is_ready(&mut self) -> bool {
         matches!(timeout(CONNECT_TIMEOUT, self.0.ready()).await, Ok(Ok(())))
     }

@@ -35,7 +35,7 @@ pub(super) enum LinkState {
         to: String,
         /// A redirect led there.
         placed: bool,
-        way: BoxFuture<'static, Result<HomeConnection, GuestError>>,
+        relayed: BoxFuture<'static, Result<HomeConnection, GuestError>>,
     },
     Up(Box<Conn>),
 }
@@ -57,7 +57,7 @@ pub(super) enum LinkEvent {
         to: String,
         /// A redirect led there.
         placed: bool,
-        way: Result<HomeConnection, GuestError>,
+        relayed: Result<HomeConnection, GuestError>,
     },
     /// A received frame; `None` is the end of the stream.
     Frame(Result<Option<Bytes>, ConnError>),
@@ -86,8 +86,8 @@ impl LinkState {
         pass: GuestPass,
         finder: ServerFinder,
     ) -> Self {
-        let way = Box::pin(connect_home(to.clone(), conn, placed, pass, finder));
-        Self::Visiting { to, placed, way }
+        let relayed = Box::pin(connect_home(to.clone(), conn, placed, pass, finder));
+        Self::Visiting { to, placed, relayed }
     }
 
     /// Waits for the next step. `read` says whether frames are wanted. Cancel-safe.
@@ -102,9 +102,9 @@ impl LinkState {
                 let (to, placed) = (to.clone(), *placed);
                 LinkEvent::Dialled { to, placed, conn: conn.await }
             }
-            Self::Visiting { to, placed, way } => {
+            Self::Visiting { to, placed, relayed } => {
                 let (to, placed) = (to.clone(), *placed);
-                LinkEvent::Visited { to, placed, way: way.await }
+                LinkEvent::Visited { to, placed, relayed: relayed.await }
             }
             Self::Up(conn) => {
                 let Conn { reader, writer, .. } = &mut **conn;

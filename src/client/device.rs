@@ -25,7 +25,7 @@ use crate::wire::client::encode_server;
 use crate::wire::message::{DeviceCertificate, ServerMsg};
 use bytes::Bytes;
 use choose::Candidate;
-use files::{Keep, hex, json, read, read_json, replace};
+use files::{Durability, hex, json, read, read_json, replace};
 use home::ClusterBinding;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -56,7 +56,7 @@ pub struct Device {
     pub have: BTreeMap<ConversationId, u64>,
     /// `have` covers every conversation that existed when the device was last used.
     complete: bool,
-    /// Where messages began in this process, if known.
+    /// The positions at which this process started to receive messages, if known.
     begun: Option<BTreeMap<ConversationId, u64>>,
     /// `have` has changed since it was last saved.
     seen: bool,
@@ -86,7 +86,7 @@ pub struct Found {
     pub dir: PathBuf,
     /// Another process holds the device. Its token and messages are unknown then.
     pub held: bool,
-    /// It has a token.
+    /// The device has a token.
     pub known: bool,
     /// Number of messages without an outcome.
     pub unsent: u64,
@@ -134,7 +134,7 @@ impl Device {
         Ok(users)
     }
 
-    /// A device without a directory; it ends with the process.
+    /// An in-memory device, which is lost when the process exits.
     #[must_use]
     pub fn memory(id: Option<DeviceId>) -> (Self, Outbox) {
         let device = Self {
@@ -241,7 +241,7 @@ impl Device {
         self.save_identity()
     }
 
-    /// Becomes a new device that no cluster knows yet.
+    /// Gives the device a new identity that no cluster knows yet.
     ///
     /// # Errors
     /// The files cannot be written.
@@ -263,7 +263,7 @@ impl Device {
     fn renew_key(&mut self) -> io::Result<()> {
         let key = DeviceKey::generate()?;
         if let Some(place) = &self.place {
-            replace(&place.dir.join("key"), key.kept(), Keep::Synced)?;
+            replace(&place.dir.join("key"), key.kept(), Durability::Synced)?;
         }
         self.key = Some(key);
         Ok(())
@@ -277,7 +277,7 @@ impl Device {
         if let Some(place) = &self.place {
             let file = place.dir.join("token");
             match &token {
-                Some(token) => replace(&file, &hex(token), Keep::Synced)?,
+                Some(token) => replace(&file, &hex(token), Durability::Synced)?,
                 None if file.exists() => fs::remove_file(file)?,
                 None => {}
             }
@@ -352,7 +352,7 @@ impl Device {
         if let Some(place) = &self.place {
             let said = ServerMsg::Certified { request: 0, certificate: certificate.clone() };
             let file = place.dir.join("certificate");
-            if let Err(error) = replace(&file, &encode_server(&said), Keep::Written) {
+            if let Err(error) = replace(&file, &encode_server(&said), Durability::Written) {
                 // The next process requests a new one.
                 tracing::warn!(event = "client.state", %error, "cannot save the certificate");
             }
@@ -373,7 +373,8 @@ impl Device {
         self.keep_seen()
     }
 
-    /// Sets where messages begin. Positions that the device already has take precedence.
+    /// Sets the start position of each conversation. Positions that the device already has take
+    /// precedence.
     pub fn begin_at(&mut self, places: BTreeMap<ConversationId, u64>) {
         if std::mem::replace(&mut self.complete, true) {
             return;
@@ -490,7 +491,7 @@ impl Known {
     /// # Errors
     /// The file cannot be written.
     pub fn save(&self, state: &Path, user: &str) -> io::Result<()> {
-        replace(&state.join(user).join("known.json"), &json(self), Keep::Written)
+        replace(&state.join(user).join("known.json"), &json(self), Durability::Written)
     }
 
     /// Like [`Known::save`], but only logs errors such as a full disk.

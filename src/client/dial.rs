@@ -1,4 +1,4 @@
-//! Connects to one server, and asks questions that need no login.
+//! Connects to one server, and sends requests that need no login.
 
 use super::names;
 use super::security::Security;
@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 /// Time limit for a DNS lookup if there is only one attempt: the system asks a second name server
 /// after 5 s.
-const LOOK_UP: Duration = Duration::from_secs(12);
+const DNS_TIMEOUT: Duration = Duration::from_secs(12);
 /// A host that does not answer counts as gone after about four seconds.
 const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
     .with_time(Duration::from_secs(2))
@@ -57,7 +57,7 @@ pub async fn dial_from(
     time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    dial_again(from, address, (LOOK_UP, time_limit), security).await
+    dial_again(from, address, (DNS_TIMEOUT, time_limit), security).await
 }
 
 /// Like [`dial_from`], with separate time limits for the DNS lookup and the connection. For callers
@@ -197,7 +197,7 @@ async fn exchange_hello(
     }
 }
 
-/// Replaces TLS errors by messages that people understand.
+/// Replaces TLS errors by readable messages.
 fn explained(error: ConnError) -> ConnError {
     match error {
         ConnError::Io(error) => tls::explained(error).into(),

@@ -13,7 +13,7 @@ use super::security::Security;
 use super::server_finder::{ServerFinder, address};
 use super::server_selector::ServerSelector;
 use super::session::{self, Identity, Output, Session, UnplacedMessages};
-use super::unsent::Placed;
+use super::unsent::RoomOutcome;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
 use crate::chat::event::Outcome;
 use crate::tls::{Fingerprint, KeyChanged};
@@ -224,7 +224,7 @@ impl Driver {
             LinkEvent::Found(Err(lost)) => self.on_no_leader(lost),
             LinkEvent::Dialled { to, placed, conn: Ok(conn) } => self.on_dialled(to, placed, conn),
             LinkEvent::Dialled { to, conn: Err(why), .. } => self.on_not_dialled(to, &why),
-            LinkEvent::Visited { to, placed, way } => self.on_guest_answer(to, placed, way),
+            LinkEvent::Visited { to, placed, relayed } => self.on_guest_answer(to, placed, relayed),
             LinkEvent::Frame(Ok(Some(frame))) => self.on_frames(frame),
             LinkEvent::Frame(Ok(None)) => self.cut("the server closed the connection".into()),
             LinkEvent::Frame(Err(why)) => self.cut(why.to_string()),
@@ -392,7 +392,7 @@ impl Driver {
     /// Passes events to the program, and marks messages that it has taken as delivered.
     fn deliver_events(&mut self) {
         let now = self.now();
-        let by_hand = self.shared.unheard.load(Ordering::Relaxed);
+        let by_hand = self.shared.marks_by_hand.load(Ordering::Relaxed);
         for (id, seq) in self.events.deliver(|run| !by_hand && !self.session.is_own(run)) {
             self.session.mark(now, id, seq, 0);
         }
@@ -446,7 +446,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Becomes a new device and renumbers the messages without an outcome.
+    /// Gives the device a new identity and renumbers the messages without an outcome.
     fn renew_keeping(&mut self) -> Result<(), ClientError> {
         let mut device = self.shared.device();
         device.renew().map_err(state_failed)?;
@@ -506,15 +506,15 @@ async fn close(conn: &mut Conn) -> Result<(), ConnError> {
 }
 
 /// The state of an accepted message, as the server reports it.
-fn placed(unplaced: &UnplacedMessages, number: u64) -> Placed {
+fn placed(unplaced: &UnplacedMessages, number: u64) -> RoomOutcome {
     let has = |run: &&OutcomeRun| {
         (run.first_number..run.first_number + u64::from(run.count)).contains(&number)
     };
     // The ranges of refused messages come first, and may have others between them.
     match unplaced.outcomes.iter().rfind(has).map(|run| run.outcome) {
-        Some(Outcome::Refused(refusal)) => Placed::Refused(refusal),
-        None if unplaced.is_complete => Placed::There,
-        _ => Placed::Unknown,
+        Some(Outcome::Refused(refusal)) => RoomOutcome::Refused(refusal),
+        None if unplaced.is_complete => RoomOutcome::There,
+        _ => RoomOutcome::Unknown,
     }
 }
 

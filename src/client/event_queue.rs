@@ -16,7 +16,7 @@ struct HandedOver {
     at: u64,
     bytes: usize,
     /// Conversation and last sequence number, if delivery must be reported.
-    told: Option<(ConversationId, u64)>,
+    delivery: Option<(ConversationId, u64)>,
 }
 
 /// Events not sent to the program yet, and messages sent but not taken.
@@ -86,12 +86,12 @@ impl EventQueue {
             self.waiting_bytes -= bytes(&event);
             if let ClientEvent::Messages(run) = &event {
                 let new = self.handed > self.old;
-                let told = (new && counts(run)).then(|| (run.conversation, run.last_seq()));
+                let delivery = (new && counts(run)).then(|| (run.conversation, run.last_seq()));
                 self.inside_bytes += bytes(&event);
                 self.in_channel.push_back(HandedOver {
                     at: self.handed,
                     bytes: bytes(&event),
-                    told,
+                    delivery,
                 });
             }
             permit.send(event);
@@ -106,7 +106,7 @@ impl EventQueue {
         let mut messages = Vec::new();
         while let Some(run) = self.in_channel.pop_front_if(|run| closed || run.at <= taken) {
             self.inside_bytes -= run.bytes;
-            messages.extend(run.told.filter(|_| !closed));
+            messages.extend(run.delivery.filter(|_| !closed));
         }
         messages
     }

@@ -17,26 +17,23 @@ use std::path::Path;
 use std::time::Duration;
 
 /// How long to wait for the events of a server.
-const ASK: Duration = Duration::from_secs(2);
-/// Messages that are read before the first one that is wanted: messages of other clusters may have
-/// come late, after newer ones.
-const LATE: u64 = 256;
+const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Number of extra messages read before the start time: messages from other clusters may be stored
+/// after newer ones.
+const LOOK_BACK_MESSAGES: u64 = 256;
 
-/// What to export.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ExportOrder {
     /// `#ops`, or the name of the other user.
     pub place: String,
-    /// The user's own name.
     pub own_name: String,
-    /// From this time on, in milliseconds of UNIX time; 0: from the beginning.
+    /// Start time in milliseconds of UNIX time; 0 exports from the beginning.
     pub from_ms: u64,
-    /// Before this time.
+    /// End time, exclusive.
     pub to_ms: u64,
     pub format: Format,
 }
 
-/// What was exported.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Exported {
     pub messages: u64,
@@ -45,7 +42,6 @@ pub(crate) struct Exported {
     pub silent: Vec<String>,
 }
 
-/// Why an export failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ExportError {
     #[error(transparent)]
@@ -61,7 +57,7 @@ pub(crate) async fn export(
     out: &mut impl Write,
 ) -> Result<Exported, ExportError> {
     let Scope { id, visible_from, other } = find(client, &order.place).await?;
-    // Times never fall in conversations without users of other clusters.
+    // Timestamps never decrease unless the other user belongs to another cluster.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
     let times = order.from_ms..order.to_ms;
     let (events, silent) = events(client, order.from_ms).await;
@@ -95,7 +91,7 @@ pub(crate) async fn export(
     Ok(exported)
 }
 
-/// Like [`export`], into a new file. If it fails, there is none.
+/// Like [`export`], into a new file. Deletes the file if the export fails.
 pub(crate) async fn export_to(
     client: &Client,
     order: &ExportOrder,
@@ -145,7 +141,7 @@ async fn first(client: &Client, order: &ExportOrder) -> Result<u64, ClientError>
         match part {
             Ok(SearchPart::Found { runs, .. }) => {
                 if let Some(run) = runs.first() {
-                    return Ok(run.first_seq.saturating_sub(LATE).max(1));
+                    return Ok(run.first_seq.saturating_sub(LOOK_BACK_MESSAGES).max(1));
                 }
             }
             Err(SearchError::Client(error)) => return Err(error),
@@ -170,12 +166,12 @@ fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> 
 /// There are none for a guest of another cluster, who cannot reach the servers.
 async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) {
     let Some((server, security)) = client.served_by() else { return Default::default() };
-    let rows = ask_all(vec![server], ASK, Some(0), security).await;
+    let rows = ask_all(vec![server], EVENTS_TIMEOUT, Some(0), security).await;
     let mut timeline = Timeline::of_whole_past();
     for row in &rows {
         timeline.take(row);
     }
-    read_back(&rows, &mut timeline, from_ms, (ASK, security)).await;
+    read_back(&rows, &mut timeline, from_ms, (EVENTS_TIMEOUT, security)).await;
     let answers = rows.iter().filter_map(NodeReport::fresh);
     let voters = answers.map(|status| status.voters).max();
     let silent = rows.iter().filter(|row| row.fresh().is_none()).map(NodeReport::name);

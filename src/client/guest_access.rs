@@ -21,14 +21,13 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// Time limit for the other server's welcome, and for the TLS handshake with the home cluster.
-const GREETING: Duration = Duration::from_secs(3);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Time limit for the relay. Longer than the other cluster tries to reach the home cluster.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// What a guest presents, and the key that its home cluster must prove.
 #[derive(Clone, Debug)]
 pub(super) struct GuestPass {
-    /// ID of the home cluster.
     pub home: ClusterId,
     /// Name of the home cluster.
     pub name: String,
@@ -64,7 +63,7 @@ pub(super) enum GuestError {
     Away(String),
     /// Another server of that cluster has free capacity.
     Redirect(ServerAddress),
-    /// A retry would not help: the user must know.
+    /// Permanent: reported to the user.
     Fatal(ClientError),
 }
 
@@ -126,7 +125,7 @@ async fn send_hello(
         cluster: Some(pass.home),
         events_after: None,
     })));
-    match next(conn, GREETING).await? {
+    match next(conn, HANDSHAKE_TIMEOUT).await? {
         ServerMsg::Welcome(met) => Ok(met),
         ServerMsg::Redirect(to) => Err(GuestError::Redirect(to)),
         other => Err(refused(other, "this cluster", pass)),
@@ -134,13 +133,13 @@ async fn send_hello(
 }
 
 async fn next(conn: &mut Conn, time_limit: Duration) -> Result<ServerMsg, GuestError> {
-    let told = async {
+    let received = async {
         conn.writer.flush_all().await?;
         let frame = conn.reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof);
         Ok::<_, ConnError>(decode_server(frame.map_err(io::Error::from)?)?)
     };
-    let told = timeout(time_limit, told).await;
-    Ok(told.map_err(|_| GuestError::Lost("the server does not answer".to_owned()))??)
+    let received = timeout(time_limit, received).await;
+    Ok(received.map_err(|_| GuestError::Lost("the server does not answer".to_owned()))??)
 }
 
 /// Translates an answer that denies the connection.
@@ -164,7 +163,7 @@ fn refused(answer: ServerMsg, via: &str, pass: &GuestPass) -> GuestError {
 /// Opens the connection to the home cluster inside the one to the other cluster.
 async fn within(conn: Conn, to: &str, pass: &GuestPass) -> Result<Conn, GuestError> {
     let outer = whole(conn.reader, conn.writer).await?;
-    let inner = timeout(GREETING, tls::connect_within(outer, pass.key)).await;
+    let inner = timeout(HANDSHAKE_TIMEOUT, tls::connect_within(outer, pass.key)).await;
     let inner =
         inner.map_err(|_| GuestError::Lost("the home cluster does not answer".to_owned()))?;
     let inner = inner.map_err(|error| match KeyChanged::of(&error) {

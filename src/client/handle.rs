@@ -73,8 +73,8 @@ pub(super) struct ClientShared {
     /// Notified when messages get an outcome, or when the outbox opens.
     pub moved: Notify,
     pub reconnect: AtomicBool,
-    /// Received messages do not count as delivered by themselves.
-    pub unheard: AtomicBool,
+    /// If set, only `Client::mark` marks received messages as delivered.
+    pub marks_by_hand: AtomicBool,
     /// Cancelled when the program closes the client.
     pub stop: CancellationToken,
     /// Cancelled when the driver has ended.
@@ -117,7 +117,7 @@ impl AnswerSender {
             drop(answers.try_send(result));
             return None;
         };
-        // Progress without results must leave room for all results and the end.
+        // Drop a mere progress report unless the channel keeps room for all results and the end.
         if !runs.is_empty() || answers.capacity() > limits::SEARCH_RESULTS + 1 {
             drop(answers.try_send(result));
         }
@@ -289,7 +289,7 @@ impl Client {
             wake: Notify::new(),
             moved: Notify::new(),
             reconnect: AtomicBool::new(false),
-            unheard: AtomicBool::new(false),
+            marks_by_hand: AtomicBool::new(false),
             stop: CancellationToken::new(),
             ended: CancellationToken::new(),
         });
@@ -444,7 +444,7 @@ impl Client {
     /// From now on only [`Client::mark`] marks messages as delivered. For programs that do not
     /// store what they receive.
     pub fn mark_by_hand(&self) {
-        self.shared.unheard.store(true, Ordering::Relaxed);
+        self.shared.marks_by_hand.store(true, Ordering::Relaxed);
     }
 
     /// The server of the latest connection as `host:port`, and the key that it must have. `None`
@@ -453,7 +453,6 @@ impl Client {
         lock(&self.shared.server).as_ref().map(|own| (own.address.clone(), own.security))
     }
 
-    /// ID of this device.
     #[must_use]
     pub fn device(&self) -> DeviceId {
         self.shared.device().id

@@ -35,14 +35,14 @@ struct Stream {
     held: BTreeMap<u64, Run>,
     /// Since when messages are missing.
     since: u64,
-    /// After a partial fetch: the next fetch waits only for `since`.
+    /// Set after a fetch that left a gap: the next one is due at `since`, without the usual delay.
     eager: bool,
     fetching: bool,
 }
 
 /// Sequence numbers at which the messages of a conversation may begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Begin {
+pub(super) struct StartSeqs {
     /// The first unread message.
     pub unread: u64,
     /// The first message for a device that must miss nothing of a new conversation.
@@ -51,14 +51,14 @@ pub(super) struct Begin {
     pub visible: u64,
 }
 
-impl Default for Begin {
+impl Default for StartSeqs {
     fn default() -> Self {
         Self { unread: 1, new: 1, visible: 1 }
     }
 }
 
-impl Begin {
-    /// The begin of a direct conversation that the user has read up to `read`.
+impl StartSeqs {
+    /// The start positions of a direct conversation that the user has read up to `read`.
     #[must_use]
     pub(super) fn after(read: u64) -> Self {
         Self { unread: read + 1, ..Self::default() }
@@ -114,8 +114,8 @@ impl Inbox {
         self.places.as_ref().is_some_and(|places| !places.complete && !places.at.is_empty())
     }
 
-    /// True if the program shows the latest messages, and loads earlier ones when they are looked at.
-    /// Others get all unread messages.
+    /// True if the program shows the latest messages, and loads earlier ones on demand. Other
+    /// programs get all unread messages.
     #[must_use]
     pub(super) fn is_for_screen(&self) -> bool {
         self.places.as_ref().is_some_and(|places| !places.complete)
@@ -142,7 +142,7 @@ impl Inbox {
     }
 
     /// Adds a conversation of the user. Its last message is `last`.
-    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: Begin, last: u64) {
+    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: StartSeqs, last: u64) {
         let stream = self.stream(now, id, begin);
         // Invisible messages never arrive: the user was not in the room then.
         stream.next = stream.next.max(begin.visible);
@@ -188,7 +188,7 @@ impl Inbox {
         self.heard_at = now;
         let id = run.conversation;
         let first = run.first_seq;
-        let stream = self.stream(now, id, Begin { unread: first, ..Begin::default() });
+        let stream = self.stream(now, id, StartSeqs { unread: first, ..StartSeqs::default() });
         stream.top = stream.top.max(run.last_seq());
         if run.is_placeholder() {
             stream.next = stream.next.max(run.last_seq().saturating_add(1));
@@ -266,7 +266,7 @@ impl Inbox {
         self.held_bytes
     }
 
-    fn stream(&mut self, now: u64, id: ConversationId, begin: Begin) -> &mut Stream {
+    fn stream(&mut self, now: u64, id: ConversationId, begin: StartSeqs) -> &mut Stream {
         let first = begin.unread;
         let had = self.had.get(&id).map_or(0, |seq| seq.saturating_add(1));
         let place = self.places.as_ref().and_then(|places| match places.at.get(&id) {

@@ -29,7 +29,7 @@ impl DeviceKey {
     /// Generates a new key pair.
     ///
     /// # Errors
-    /// The machine gives no random bytes.
+    /// The system's random number generator fails.
     pub fn generate() -> io::Result<Self> {
         let kept = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
             .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))?;
@@ -49,7 +49,6 @@ impl DeviceKey {
         &self.kept
     }
 
-    /// The public key.
     #[must_use]
     pub fn public(&self) -> PublicKey {
         let mut key = PublicKey::default();

@@ -1,6 +1,6 @@
 //! Session after the login: handles messages, outcomes and markers from the server.
 
-use super::inbox::Begin;
+use super::inbox::StartSeqs;
 use super::requests::Reply;
 use super::sends::Settled;
 use super::session::{Output, Phase, Session, UnplacedMessages};
@@ -131,7 +131,7 @@ impl Session {
         let (id, last) = (info.id, info.last_seq);
         self.marks.learn(id, delivered, read);
         self.event(ClientEvent::Conversation(info));
-        self.inbox.known(now, id, Begin::after(read), last);
+        self.inbox.known(now, id, StartSeqs::after(read), last);
     }
 
     fn on_room(&mut self, now: u64, info: ConversationInfo, room: &RoomInfo) {
@@ -146,7 +146,7 @@ impl Session {
         // The server pushes only the last unread messages. The screen loads the others on demand.
         let unread =
             if self.inbox.is_for_screen() { room.pushed_from } else { room.read.saturating_add(1) };
-        let begin = Begin { unread, new: room.since, visible: room.visible_from };
+        let begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
         self.inbox.known(now, id, begin, last);
     }
 
@@ -234,11 +234,12 @@ impl Session {
                 let in_turn = self.sends.seen(now, &run, &mut settled);
                 self.on_settled(now, settled);
                 if !in_turn {
-                    // The message follows with its outcome, which comes after those of smaller
-                    // numbers.
+                    // Skip the message for now: it is passed on with its outcome, after those of
+                    // smaller numbers.
                     if !run.sender_name.is_empty() {
-                        // Unless this is a room of another cluster: then it is fetched.
-                        let begin = Begin { unread: run.first_seq, ..Begin::default() };
+                        // In a room of another cluster the outcome has no seq, so let the inbox
+                        // fetch the message.
+                        let begin = StartSeqs { unread: run.first_seq, ..StartSeqs::default() };
                         self.inbox.known(now, run.conversation, begin, run.last_seq());
                     }
                     continue;

@@ -8,19 +8,19 @@ use crate::wire::message::Ack;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Runs of messages that are remembered.
+/// Maximum number of runs that are remembered.
 const RUNS: usize = 4096;
 
 /// The log entry of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LogPlace {
     pub index: u64,
-    /// The entry may also be an earlier one: an acknowledgement covers several.
+    /// The index is only an upper bound, because an acknowledgement may cover several entries.
     pub at_most: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Placed {
+struct RunPlace {
     conversation: ConversationId,
     first_seq: u64,
     count: u64,
@@ -29,14 +29,14 @@ struct Placed {
 
 /// The log indices, newest last. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LogPlaces(Arc<Mutex<VecDeque<Placed>>>);
+pub(super) struct LogPlaces(Arc<Mutex<VecDeque<RunPlace>>>);
 
 impl LogPlaces {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Placed>> {
+    fn lock(&self) -> MutexGuard<'_, VecDeque<RunPlace>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn add(&self, placed: Placed) {
+    fn add(&self, placed: RunPlace) {
         let mut all = self.lock();
         if all.len() == RUNS {
             all.pop_front();
@@ -49,7 +49,7 @@ impl LogPlaces {
         let place = LogPlace { index, at_most: false };
         for run in runs {
             let (conversation, first_seq, count) = (run.conversation, run.first_seq, run.count());
-            self.add(Placed { conversation, first_seq, count, place });
+            self.add(RunPlace { conversation, first_seq, count, place });
         }
     }
 
@@ -59,7 +59,7 @@ impl LogPlaces {
         for run in &ack.outcomes {
             if let Outcome::Committed { conversation, first_seq, .. } = run.outcome {
                 let count = u64::from(run.count);
-                self.add(Placed { conversation, first_seq, count, place });
+                self.add(RunPlace { conversation, first_seq, count, place });
             }
         }
     }

@@ -111,7 +111,7 @@ pub struct ClientConfig {
     pub finding: Finding,
     pub account: Account,
     /// The program's state directory, which holds the devices of each user ([`device`]). `None`
-    /// uses an in-memory device that ends with the process (benchmark, tests).
+    /// uses an in-memory device (benchmarks, tests).
     pub state_dir: Option<PathBuf>,
     /// ID of the in-memory device if `state_dir` is `None`; random if not given. A given ID may
     /// have sent messages before, so the first message waits until a server has reported the last
@@ -144,9 +144,7 @@ pub enum Connection {
         server: String,
         /// Node ID of the server.
         seat: u32,
-        /// The cluster's name.
         cluster: String,
-        /// ID of the user.
         user: UserId,
         /// Set if the user is a guest: the server of another cluster that relays the connection.
         via: Option<Via>,
@@ -263,7 +261,6 @@ pub enum ClientError {
         via: String,
         /// Name of the home cluster.
         home: String,
-        /// The reason given for the refusal.
         why: String,
     },
     /// The device is no longer logged in at its home cluster. The user must log in there directly,
@@ -279,7 +276,6 @@ pub enum ClientError {
     /// The state directory cannot be used.
     #[error("{0}")]
     State(String),
-    /// The client was closed.
     #[error("the client is closed")]
     Closed,
     /// No answer in time; the outcome is unknown.
@@ -325,9 +321,8 @@ pub enum ClientEvent {
     Committed {
         /// Send number of the first message.
         first_number: u64,
-        /// Number of messages.
         count: u64,
-        /// ID of the first message; the numbers of the others follow on.
+        /// ID of the first message; the others have consecutive numbers.
         id: MessageId,
         /// The conversation that contains the messages.
         conversation: ConversationId,
@@ -337,11 +332,10 @@ pub enum ClientEvent {
         /// Time of the commit, in milliseconds of UNIX time.
         at_ms: u64,
     },
-    /// A message of this device was refused for good.
+    /// A message of this device was refused permanently.
     Refused {
         /// Send number of the message.
         number: u64,
-        /// The reason.
         refusal: Refusal,
     },
     /// The delivery and read markers of a user moved.

@@ -24,7 +24,7 @@ pub enum NoAddress {
     /// The name does not exist.
     #[error("no such host name")]
     Unknown,
-    /// The name servers do not answer, or cannot tell.
+    /// The name servers do not answer, or report a temporary failure.
     #[error("the host name cannot be looked up: no DNS server answers")]
     Unavailable,
     /// The name servers are slow. The lookup continues.
@@ -64,17 +64,17 @@ type Resolved = Result<Vec<IpAddr>, NoAddress>;
 
 /// Cache entry of a name.
 #[derive(Default)]
-struct Name {
+struct CacheEntry {
     /// Addresses from the last successful lookup.
     found: Vec<IpAddr>,
     /// The lookup in progress.
     running: Option<watch::Receiver<Option<Resolved>>>,
 }
 
-static NAMES_SEEN: LazyLock<Mutex<BTreeMap<String, Name>>> = LazyLock::new(Mutex::default);
+static NAMES_SEEN: LazyLock<Mutex<BTreeMap<String, CacheEntry>>> = LazyLock::new(Mutex::default);
 
 /// Runs `change` on the cache entry of `host`.
-fn with<T>(host: &str, change: impl FnOnce(&mut Name) -> T) -> T {
+fn with<T>(host: &str, change: impl FnOnce(&mut CacheEntry) -> T) -> T {
     let mut names = NAMES_SEEN.lock().unwrap_or_else(PoisonError::into_inner);
     if names.len() >= NAMES && !names.contains_key(host) {
         names.retain(|_, name| name.running.is_some());

@@ -17,7 +17,7 @@ use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-/// Stands for a device that is no longer known.
+/// Placeholder ID for a previous identity of the device.
 const OTHER: DeviceId = DeviceId([0xff; 16]);
 
 /// Messages without an outcome, in order of their send numbers.

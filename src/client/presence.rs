@@ -1,4 +1,4 @@
-//! Who else is online and who is writing, as the server tells it, and what the user shares.
+//! Who else is online and who is writing, as the server reports it, and what the user shares.
 
 use super::session::{Output, Phase, Session};
 use crate::chat::ids::{ConversationId, UserId};
@@ -13,8 +13,8 @@ use std::time::Duration;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Presence {
-    /// False without a connection, if the server cannot tell, or if the client did not ask. Then
-    /// everything else is empty.
+    /// False without a connection, if the server has no presence information, or if the client did
+    /// not ask. Then everything else is empty.
     pub known: bool,
     /// The users who are online. The others are offline or do not show it.
     pub online: BTreeSet<UserId>,
@@ -29,7 +29,7 @@ pub struct Presence {
 pub struct PresenceSettings {
     /// Others may see that the user is online, and where they are writing.
     pub visible: bool,
-    /// The server tells who else is online and who is writing.
+    /// The server reports who else is online and who is writing.
     pub others: bool,
 }
 
@@ -41,12 +41,12 @@ pub(super) struct PresenceRequests {
     pub writing: Option<ConversationId>,
 }
 
-/// The part of a session that is about presence. Times are in milliseconds.
+/// The presence state of a session. Times are in milliseconds.
 #[derive(Debug, Default)]
 pub(super) struct PresenceTracker {
     settings: PresenceSettings,
     /// The settings that the server knows.
-    told: PresenceSettings,
+    sent_settings: PresenceSettings,
     known: Presence,
     /// `known` has changed since the program got it.
     is_news: bool,
@@ -68,7 +68,7 @@ fn ms(time: Duration) -> u64 {
 impl PresenceTracker {
     /// Begins a connection. Returns the feature bits of the hello.
     pub(super) fn hello(&mut self) -> u64 {
-        self.told = PresenceSettings { visible: false, others: self.settings.others };
+        self.sent_settings = PresenceSettings { visible: false, others: self.settings.others };
         if self.settings.others { PRESENCE } else { 0 }
     }
 
@@ -89,8 +89,8 @@ impl PresenceTracker {
         if features & HAS_PRESENCE == 0 {
             return frames;
         }
-        if self.told != self.settings {
-            self.told = self.settings;
+        if self.sent_settings != self.settings {
+            self.sent_settings = self.settings;
             let PresenceSettings { visible, others } = self.settings;
             frames.push(ClientMsg::SetPresence { visible, others });
         }
@@ -121,7 +121,7 @@ impl PresenceTracker {
         }
     }
 
-    /// A message came, so its sender is no longer writing it.
+    /// Handles received messages: their sender no longer counts as writing.
     pub(super) fn on_run(&mut self, now: u64, run: &Run) {
         if !self.settings.others {
             return;
@@ -132,7 +132,7 @@ impl PresenceTracker {
         while self.wrote.front().is_some_and(|(until, _)| *until <= now) {
             self.wrote.pop_front();
         }
-        // A report takes this long if it waits at two servers.
+        // A stale report can be delayed by one interval on each of two servers.
         self.wrote.push_back((now + 2 * ms(limits::PRESENCE_INTERVAL), writer));
     }
 
@@ -164,7 +164,7 @@ impl Session {
         self.send_presence();
     }
 
-    /// Reports that the user is writing, if others may know it. May be called at every key.
+    /// Reports that the user is writing, if others may know it. May be called on every keystroke.
     pub fn on_writing(&mut self, now: u64, conversation: ConversationId) {
         let presence = &mut self.presence;
         let is_repeated = presence

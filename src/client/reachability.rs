@@ -12,15 +12,15 @@ pub(super) struct Reachability {
 
 impl Reachability {
     /// Returns the address to connect to after the server at `asked` has named the `leader`, and
-    /// whether to stay there instead of following redirects. `told` are the addresses that servers
-    /// report.
-    pub(super) fn way(
+    /// whether to stay there instead of following redirects. `reported` are the addresses that
+    /// servers report.
+    pub(super) fn route(
         &mut self,
         asked: Option<String>,
         leader: String,
-        told: &[String],
+        reported: &[String],
     ) -> (String, bool) {
-        self.own = asked.filter(|asked| !told.contains(asked) && *asked != leader);
+        self.own = asked.filter(|asked| !reported.contains(asked) && *asked != leader);
         match &self.own {
             Some(own) if self.limited => (own.clone(), true),
             _ => (leader, false),
@@ -51,29 +51,29 @@ mod tests {
 
     #[test]
     fn the_address_that_works_counts_until_a_told_one_does() {
-        let told = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
+        let reported = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
         let mut reach = Reachability::default();
-        let way = |reach: &mut Reachability, asked: &str| {
-            reach.way(Some(asked.to_owned()), told[1].clone(), &told)
+        let route = |reach: &mut Reachability, asked: &str| {
+            reach.route(Some(asked.to_owned()), reported[1].clone(), &reported)
         };
-        assert_eq!(way(&mut reach, "tunnel:1"), (told[1].clone(), false));
-        assert_eq!(reach.failed(&told[1]).as_deref(), Some("tunnel:1"));
+        assert_eq!(route(&mut reach, "tunnel:1"), (reported[1].clone(), false));
+        assert_eq!(reach.failed(&reported[1]).as_deref(), Some("tunnel:1"));
         reach.connected("tunnel:1");
         assert!(reach.is_limited());
-        assert_eq!(way(&mut reach, "tunnel:1"), ("tunnel:1".to_owned(), true));
+        assert_eq!(route(&mut reach, "tunnel:1"), ("tunnel:1".to_owned(), true));
         assert_eq!(reach.failed("tunnel:1"), None, "there is nothing else");
         // The client is back in the network of the servers.
-        assert_eq!(way(&mut reach, &told[0]), (told[1].clone(), false));
-        reach.connected(&told[1]);
+        assert_eq!(route(&mut reach, &reported[0]), (reported[1].clone(), false));
+        reach.connected(&reported[1]);
         assert!(!reach.is_limited());
     }
 
     #[test]
     fn a_dead_server_does_not_count_against_other_addresses() {
-        let told = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
+        let reported = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
         let mut reach = Reachability::default();
-        reach.way(Some(told[0].clone()), told[1].clone(), &told);
-        assert_eq!(reach.failed(&told[1]), None);
+        reach.route(Some(reported[0].clone()), reported[1].clone(), &reported);
+        assert_eq!(reach.failed(&reported[1]), None);
         assert!(!reach.is_limited());
     }
 }

@@ -207,8 +207,8 @@ impl RecentState {
         self.apply(message);
     }
 
-    /// Records a marker. The user's own one in a room names nobody: a room need not list its
-    /// members, and the file does not say who the user is.
+    /// Records a marker. The user's own marker in a room is stored without a user ID: a room need
+    /// not list its members, and the file does not say who the user is.
     fn record_mark(&mut self, mark: MarkEntry) {
         let chat = self.chats.get(&mark.conversation);
         let in_room = chat.is_some_and(|chat| chat.info.room.is_some());

@@ -66,7 +66,7 @@ pub enum Question {
         /// Whether to use a quorum read.
         current: bool,
     },
-    /// Looks for messages. Has several answers.
+    /// Searches messages. Has several answers.
     Search(SearchQuery),
 }
 
@@ -118,7 +118,8 @@ pub enum SearchPart {
         /// Each message is a run of its own. The newest come first; those that came late from
         /// another cluster may follow later. May be empty.
         runs: Vec<Run>,
-        /// All later messages have been searched, in milliseconds of UNIX time; 0 if unknown.
+        /// The time back to which messages have been searched, in milliseconds of UNIX time; 0 if
+        /// unknown.
         back_to_ms: u64,
         /// Number of messages that have been searched.
         searched: u64,
@@ -132,7 +133,7 @@ pub enum SearchPart {
     },
 }
 
-/// An answer, by who asked for it.
+/// An answer, tagged with its recipient.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Reply {
     /// For the program, with the handle of its question.
@@ -152,7 +153,7 @@ enum Asker {
 }
 
 #[derive(Clone, Debug)]
-struct Asked {
+struct OpenQuestion {
     asker: Asker,
     question: Question,
     /// Pages received so far.
@@ -163,7 +164,7 @@ struct Asked {
     retries: u32,
 }
 
-impl Asked {
+impl OpenQuestion {
     const fn new(asker: Asker, question: Question) -> Self {
         Self {
             asker,
@@ -184,38 +185,38 @@ impl Asked {
 pub(super) struct Requests {
     last: u32,
     /// By request ID, with the time of sending.
-    in_flight: BTreeMap<u32, (u64, Asked)>,
-    waiting: VecDeque<(u64, Asked)>,
+    in_flight: BTreeMap<u32, (u64, OpenQuestion)>,
+    waiting: VecDeque<(u64, OpenQuestion)>,
 }
 
 impl Requests {
     /// Adds a question of the program.
     pub(super) fn ask(&mut self, handle: u64, question: Question) {
         let asker = Asker::Handle(handle);
-        self.waiting.push_back((0, Asked::new(asker, question)));
+        self.waiting.push_back((0, OpenQuestion::new(asker, question)));
     }
 
     /// Requests messages that are missing in the inbox.
     pub(super) fn fetch(&mut self, missing: Missing) {
         let Missing { conversation, from, to } = missing;
         let question = Question::History { conversation, from, to, current: false };
-        self.waiting.push_front((0, Asked::new(Asker::Inbox, question)));
+        self.waiting.push_front((0, OpenQuestion::new(Asker::Inbox, question)));
     }
 
     /// Requests a certificate, unless a request is already open.
     pub(super) fn certify(&mut self) {
-        let asks = |asked: &Asked| matches!(asked.asker, Asker::Device);
+        let asks = |asked: &OpenQuestion| matches!(asked.asker, Asker::Device);
         let mut all = self.waiting.iter().chain(self.in_flight.values());
         if !all.any(|(_, asked)| asks(asked)) {
             let (asker, question) = (Asker::Device, Question::Certify);
-            self.waiting.push_back((0, Asked::new(asker, question)));
+            self.waiting.push_back((0, OpenQuestion::new(asker, question)));
         }
     }
 
-    /// Drops the question with this handle. If it is a search that runs, returns the frame that
-    /// stops it.
+    /// Drops the question with this handle. If it is a running search, returns the frame that stops
+    /// it.
     pub(super) fn forget(&mut self, handle: u64) -> Option<ClientMsg> {
-        let other = |asked: &Asked| !matches!(asked.asker, Asker::Handle(h) if h == handle);
+        let other = |asked: &OpenQuestion| !matches!(asked.asker, Asker::Handle(h) if h == handle);
         self.waiting.retain(|(_, asked)| other(asked));
         let mut running = self.in_flight.iter().filter(|(_, (_, asked))| !other(asked));
         let stop = running.find(|(_, (_, asked))| asked.is_search());
@@ -265,7 +266,7 @@ impl Requests {
 
     /// Returns the frames that may be sent now.
     pub(super) fn pump(&mut self, now: u64) -> Vec<ClientMsg> {
-        let old = |(_, (at, _)): &(&u32, &(u64, Asked))| now >= at + LOST_MS;
+        let old = |(_, (at, _)): &(&u32, &(u64, OpenQuestion))| now >= at + LOST_MS;
         let lost: Vec<u32> = self.in_flight.iter().filter(old).map(|(id, _)| *id).collect();
         for id in lost {
             self.waiting.extend(self.in_flight.remove(&id).map(|(_, asked)| (now, asked)));
@@ -280,7 +281,7 @@ impl Requests {
                 later.push_back((at, asked));
                 continue;
             }
-            // A further search would end the one that runs.
+            // A second search would cancel the running one.
             if asked.is_search() && std::mem::replace(&mut searches, true) {
                 later.push_back((now + RETRY_DELAY_MS, asked));
                 continue;
@@ -358,7 +359,7 @@ impl Requests {
                     (Refusal::HistoryUnavailable, ..)
                         if asked.retries > 0 && !asked.is_search() =>
                     {
-                        let asked = Asked { retries: asked.retries - 1, ..asked };
+                        let asked = OpenQuestion { retries: asked.retries - 1, ..asked };
                         self.waiting.push_back((now + RETRY_DELAY_MS, asked));
                         None
                     }

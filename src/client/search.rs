@@ -12,8 +12,8 @@ const KEYS: [&str; 4] = ["from", "in", "before", "after"];
 /// Empty texts and zeros set no condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchQuery {
-    /// The text contains all of them. They may be parts of words and may have spaces; case, accents
-    /// and width do not matter.
+    /// A matching text contains all of these. They may be parts of words and may have spaces; case,
+    /// accents and width do not matter.
     pub words: Vec<String>,
     /// `name` or `name@cluster`.
     pub author: String,
@@ -23,7 +23,7 @@ pub struct SearchQuery {
     pub after_ms: u64,
     /// Committed before this time.
     pub before_ms: u64,
-    /// The most messages to return.
+    /// Maximum number of results.
     pub limit: u32,
 }
 
@@ -44,7 +44,7 @@ pub enum QueryError {
     Twice(&'static str),
     #[error("after: must be earlier than before:")]
     Order,
-    #[error("these are too many words, or too long ones")]
+    #[error("the search has too many words, or too long ones")]
     Long,
     /// A word that is empty once accents are removed.
     #[error("no text can contain {0}")]
@@ -52,8 +52,8 @@ pub enum QueryError {
 }
 
 impl SearchQuery {
-    /// Reads a typed query. `now_ms` and `zone` give times such as `2h` and `2026-12-01` their
-    /// meaning.
+    /// Reads a typed query. Times such as `2h` and `2026-12-01` are resolved with `now_ms` and
+    /// `zone`.
     ///
     /// # Errors
     /// See [`QueryError`], whose texts are for people.
@@ -238,7 +238,7 @@ mod tests {
             ("from:bob disk from:alice", "from: can be given only once"),
             ("after:1h before:2h", "after: must be earlier than before:"),
             ("\u{301}", "no text can contain \u{301}"),
-            ("word ".repeat(17).as_str(), "these are too many words, or too long ones"),
+            ("word ".repeat(17).as_str(), "the search has too many words, or too long ones"),
         ] {
             assert_eq!(parse(text).unwrap_err().to_string(), said, "{text}");
         }
@@ -263,7 +263,7 @@ mod tests {
     fn word(rng: &mut StdRng) -> String {
         const LETTERS: [char; 10] = ['a', 'B', 'é', 'ß', 'ж', '日', 'ש', ' ', ':', '#'];
         let letters = (0..rng.random_range(0..6)).map(|_| LETTERS[rng.random_range(0..10)]);
-        // Something is always left to look for.
+        // The leading letter keeps the word from being empty.
         std::iter::once('x').chain(letters).collect()
     }
 
@@ -295,7 +295,7 @@ mod tests {
                 true => format!("\"{word}\""),
                 false => word.clone(),
             });
-            // Conditions may stand anywhere; the words keep their order.
+            // Conditions may appear anywhere; the words keep their order.
             let mut order = vec![true; count];
             order.extend(vec![false; conditions.len()]);
             order.shuffle(rng);

@@ -2,7 +2,7 @@
 //! outbox.
 
 use super::outbox::Outbox;
-use super::unsent::{Placed, Unsent};
+use super::unsent::{RoomOutcome, Unsent};
 use super::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use super::{ClientError, Outgoing};
 use crate::chat::command::Target;
@@ -17,7 +17,7 @@ use std::path::Path;
 use tokio::sync::watch;
 
 /// Maximum number of messages that get their numbers together, with one sync.
-const TOGETHER: usize = 512;
+const NUMBERING_BATCH: usize = 512;
 /// Marks the [`LocalId`] of a message that is only known by its send number.
 const BY_NUMBER: u64 = 1 << 63;
 
@@ -123,7 +123,8 @@ impl SendQueue {
             return Err(ClientError::Closed);
         }
         if !self.has_room() {
-            let text = format!("{} messages wait here already: no more fit", self.pending());
+            let text =
+                format!("{} messages are waiting already: the outbox is full", self.pending());
             return Err(ClientError::State(text));
         }
         let now = self.is_open && !self.holds() && self.outbox.has_room();
@@ -141,13 +142,14 @@ impl SendQueue {
         Ok(ids)
     }
 
-    /// Sets whether the servers accept edits, deletions and reactions. [`SendQueue::open`] fails
-    /// those that wait if not.
+    /// Sets whether the servers accept edits, deletions and reactions. [`SendQueue::open`] marks
+    /// waiting ones as failed if they do not.
     pub(super) const fn set_edits(&mut self, has_edits: bool) {
         self.has_edits = has_edits;
     }
 
-    /// Whether these messages may get numbers: before the upgrade, servers take edits for messages.
+    /// Whether these messages may get numbers: servers that are not upgraded would store an edit as
+    /// an ordinary message.
     #[must_use]
     pub(super) fn may_append(&self, bodies: &[Body]) -> bool {
         self.has_edits || !bodies.iter().any(Body::is_change)
@@ -195,14 +197,14 @@ impl SendQueue {
     fn room(&self) -> usize {
         let window = u64::from(limits::WINDOW_MESSAGES);
         let room = window.saturating_sub(self.outbox.pending());
-        if self.outbox.has_room() { usize::try_from(room).unwrap_or(TOGETHER) } else { 0 }
+        if self.outbox.has_room() { usize::try_from(room).unwrap_or(NUMBERING_BATCH) } else { 0 }
     }
 
     fn assign_numbers(&mut self) -> io::Result<()> {
         if !self.has_edits {
             self.unsent.refuse_changes();
         }
-        let ready = self.unsent.ready(self.room().min(TOGETHER));
+        let ready = self.unsent.ready(self.room().min(NUMBERING_BATCH));
         if ready.is_empty() {
             return Ok(());
         }
@@ -227,14 +229,14 @@ impl SendQueue {
     }
 
     /// Records that the cluster has accepted messages for a room of another one. They stay here
-    /// until that cluster has placed them.
+    /// until that cluster has appended them to the room.
     pub(super) fn accept(&mut self, first_number: u64, count: u64) {
         self.unsent.accept(first_number..first_number.saturating_add(count));
         self.changed();
     }
 
-    /// Records what became of accepted messages: see [`Unsent::place`].
-    pub(super) fn place(&mut self, result: impl Fn(u64) -> Placed) {
+    /// Records the final outcomes of accepted messages: see [`Unsent::place`].
+    pub(super) fn place(&mut self, result: impl Fn(u64) -> RoomOutcome) {
         if self.unsent.place(result) {
             self.changed();
         }
@@ -374,12 +376,12 @@ impl SendQueue {
 }
 
 fn not_written(why: io::Error) -> ClientError {
-    let cure = match why.kind() {
+    let advice = match why.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
             "the disk is full: free some space, then send it again"
         }
         io::ErrorKind::ReadOnlyFilesystem => "the disk is read-only",
         _ => "it was not sent",
     };
-    ClientError::State(format!("the message cannot be saved on this machine ({why}): {cure}"))
+    ClientError::State(format!("the message cannot be saved on this machine ({why}): {advice}"))
 }

@@ -1,5 +1,5 @@
-//! Sliding window of the device's messages: which to send now, which to send again, and what became
-//! of them, each outcome once and in order.
+//! Sliding window of the device's messages: which to send now, which to send again, and their
+//! outcomes, each reported once and in order.
 
 use super::Outgoing;
 use crate::chat::event::Outcome;
@@ -43,7 +43,7 @@ pub(super) struct Sends {
     /// The next number to send on this connection.
     next: u64,
     /// Bytes of the bodies in flight, which have the numbers `acked + 1` to `next - 1`.
-    flying: usize,
+    in_flight_bytes: usize,
     /// Outcomes that arrived before those of smaller numbers.
     early: BTreeMap<u64, OutcomeRun>,
     /// `(messages, bytes)` that may be in flight; `None` while not connected.
@@ -63,7 +63,7 @@ impl Sends {
             pending: VecDeque::new(),
             acked,
             next: acked + 1,
-            flying: 0,
+            in_flight_bytes: 0,
             early: BTreeMap::new(),
             window: None,
             paused_until: 0,
@@ -143,7 +143,7 @@ impl Sends {
     /// Continues after the last outcome.
     fn rewind(&mut self, now: u64) {
         self.next = self.acked + 1;
-        self.flying = 0;
+        self.in_flight_bytes = 0;
         self.progress_at = now;
     }
 
@@ -167,7 +167,7 @@ impl Sends {
         for message in self.pending.range(start.min(self.pending.len())..) {
             let in_flight = self.next - self.acked - 1;
             let length = message.body.data.len();
-            let fits = in_flight < messages && self.flying + length <= bytes;
+            let fits = in_flight < messages && self.in_flight_bytes + length <= bytes;
             let frame_full = count == limits::ENTRY_MESSAGES || size + length > FRAME_BODIES;
             if (in_flight > 0 && !fits) || (count > 0 && frame_full) {
                 break;
@@ -185,7 +185,7 @@ impl Sends {
                 self.progress_at = now;
             }
             self.next += 1;
-            self.flying += length;
+            self.in_flight_bytes += length;
             count += 1;
             size += length;
         }
@@ -200,7 +200,7 @@ impl Sends {
         }
         for run in &ack.outcomes {
             match run.outcome {
-                // A temporary refusal, which decides nothing.
+                // A temporary refusal is no outcome: the message is sent again.
                 Outcome::Refused(Refusal::Overloaded | Refusal::UnknownDevice) => {
                     self.busy(now, UNDECIDED_MS);
                 }
@@ -263,7 +263,7 @@ impl Sends {
             let Some(message) = self.pending.pop_front() else { break };
             self.acked += 1;
             if self.next > self.acked {
-                self.flying -= message.body.data.len();
+                self.in_flight_bytes -= message.body.data.len();
             }
             if let Outcome::Refused(refusal) = outcome.outcome {
                 settled.push(Settled::Refused(message.number, refusal));

@@ -26,7 +26,7 @@ pub(super) struct ServerFinder {
     pub finding: Finding,
     /// The cluster that the device belongs to.
     pub bound: Option<ClusterId>,
-    /// The cluster of the user's other devices, for a new one.
+    /// For a new device: the cluster of the user's other devices.
     pub home: Option<ClusterId>,
     /// Name of the cluster `bound` or `home`.
     pub known_name: String,
@@ -199,8 +199,8 @@ impl ServerFinder {
         key: Option<Fingerprint>,
     ) -> Result<(), ClientError> {
         let given = self.finding.security.expected;
-        // The user has compared this key. Only a different key remembered for the same ID still
-        // counts.
+        // A key given by the user overrides a pin that matches only by name, but not a pin for the
+        // same cluster ID.
         let compared = given.is_some() && given == key && self.pins.of(cluster).is_none();
         let expected = self.pins.instead_of(cluster, name, key).filter(|_| !compared);
         match (expected, key) {
@@ -297,7 +297,7 @@ impl ServerFinder {
         self.pins.instead_of(cluster, name, key)
     }
 
-    /// True if no other server could speak for this cluster, so that the search can stop.
+    /// True if the answer cannot come from an impostor, so that the search can stop.
     fn is_known(&self, answer: &Answer) -> bool {
         let security = self.security();
         security.plain || security.expected.is_some() || self.pins.of(answer.cluster).is_some()

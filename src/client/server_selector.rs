@@ -8,7 +8,7 @@ use crate::wire::message::ServerAddress;
 
 /// For this long after the loss the client only tries known servers, in milliseconds; later every
 /// other time.
-const ALONE_MS: u64 = 2500;
+const NO_SEARCH_MS: u64 = 2500;
 /// If servers are full, the client does not search for up to this long, in milliseconds: the
 /// servers are busy enough, and the answer is known.
 const CROWDED_MS: u64 = 20_000;
@@ -70,7 +70,7 @@ impl ServerSelector {
     /// Records that the connection was lost, or that another attempt failed.
     pub(super) const fn lost(&mut self, now: u64) {
         if self.served {
-            (self.alone, self.tries, self.served) = (Some(now + ALONE_MS), 0, false);
+            (self.alone, self.tries, self.served) = (Some(now + NO_SEARCH_MS), 0, false);
             (self.since, self.crowded) = (now, false);
         }
     }
@@ -80,7 +80,7 @@ impl ServerSelector {
         self.crowded = true;
         let longest = self.since.saturating_add(CROWDED_MS);
         if let Some(alone) = self.alone.as_mut().filter(|_| now < longest) {
-            *alone = (now + ALONE_MS).clamp(*alone, longest.max(*alone));
+            *alone = (now + NO_SEARCH_MS).clamp(*alone, longest.max(*alone));
             self.ask = false;
         }
     }
@@ -103,7 +103,7 @@ impl ServerSelector {
         let (node_id, avoided) =
             (self.node_id, self.leader.filter(|_| self.tries <= ATTEMPTS_WITHOUT_LEADER));
         // If other servers are full, the lost one may be back and have free capacity.
-        let back = self.crowded && now >= self.since.saturating_add(ALONE_MS);
+        let back = self.crowded && now >= self.since.saturating_add(NO_SEARCH_MS);
         let gone = (!back).then_some(node_id);
         let others = || self.servers.iter().filter(move |server| Some(server.seat) != gone);
         let mut able: Vec<_> = others().filter(|server| Some(server.seat) != avoided).collect();
@@ -149,7 +149,7 @@ mod tests {
         next.lost(1100);
         assert_eq!(chosen_nodes(&mut next, 1100), BTreeSet::from([3, 4]));
         assert_eq!(chosen_nodes(&mut next, 1100 + 100), BTreeSet::from([1, 3, 4]));
-        let late = 1000 + ALONE_MS;
+        let late = 1000 + NO_SEARCH_MS;
         let turns: Vec<_> = (0..4).map(|_| next.choose(late, 0).is_some()).collect();
         assert_eq!(turns, [true, false, true, false], "the first loss counts");
     }
@@ -181,7 +181,7 @@ mod tests {
         full.crowded(2000);
         full.tries = ATTEMPTS_WITHOUT_LEADER;
         assert_eq!(
-            chosen_nodes(&mut full, 1000 + ALONE_MS),
+            chosen_nodes(&mut full, 1000 + NO_SEARCH_MS),
             BTreeSet::from([1, 2, 3]),
             "2 may be back"
         );
@@ -191,7 +191,7 @@ mod tests {
             full.crowded(now);
             now += 2000;
         }
-        let later = now + ALONE_MS;
+        let later = now + NO_SEARCH_MS;
         full.crowded(later);
         let turns: Vec<_> = (0..4).map(|_| full.choose(later, 0).is_some()).collect();
         assert_eq!(turns, [true, false, true, false], "it may be somebody else's port by now");

@@ -289,7 +289,6 @@ impl Session {
         self.pump(now);
     }
 
-    /// ID of this device.
     #[must_use]
     pub fn device(&self) -> DeviceId {
         self.identity.device
@@ -457,8 +456,8 @@ impl Session {
         self.holds || self.sends.is_waiting()
     }
 
-    /// Becomes a new device and forgets everything about the previous cluster. Only valid before
-    /// the session was live.
+    /// Switches to a new device identity and forgets everything about the previous cluster. Only
+    /// valid before the session was live.
     pub fn renewed(&mut self, device: DeviceId, key: Option<DeviceKey>) {
         if self.inbox.was_shown() {
             // The conversations shown before connecting belong to another cluster.

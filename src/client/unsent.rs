@@ -19,13 +19,13 @@ use std::io;
 use std::path::Path;
 
 /// Send numbers whose messages can still be identified after their outcome.
-const REMEMBERED: u64 = 2 * limits::WINDOW_MESSAGES as u64;
+const REMEMBERED_NUMBERS: u64 = 2 * limits::WINDOW_MESSAGES as u64;
 /// A file without waiting messages is rewritten if it is longer than this, in bytes.
-const EMPTIED: u64 = 256 * 1024;
+const COMPACT_BYTES: u64 = 256 * 1024;
 
 /// The final outcome of a message that was accepted for a room of another cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Placed {
+pub(super) enum RoomOutcome {
     /// Nothing new is known.
     Unknown,
     /// It was appended to the room.
@@ -42,7 +42,7 @@ pub(super) struct Unsent {
     messages: BTreeMap<u64, WaitingMessage>,
     /// IDs of the messages that no server has.
     held: BTreeSet<u64>,
-    /// Send numbers of the messages that other clusters have yet to place in their rooms, by ID.
+    /// Send numbers of the messages that other clusters have yet to append to their rooms, by ID.
     accepted: BTreeMap<u64, u64>,
     /// Bytes of all bodies.
     bytes: usize,
@@ -347,9 +347,9 @@ impl Unsent {
 
     /// Records the outcomes of accepted messages, by their send numbers. Returns true if any is
     /// new.
-    pub(super) fn place(&mut self, result: impl Fn(u64) -> Placed) -> bool {
+    pub(super) fn place(&mut self, result: impl Fn(u64) -> RoomOutcome) -> bool {
         let news = self.accepted.iter().map(|(id, number)| (*id, result(*number)));
-        let news: Vec<_> = news.filter(|(_, placed)| *placed != Placed::Unknown).collect();
+        let news: Vec<_> = news.filter(|(_, placed)| *placed != RoomOutcome::Unknown).collect();
         if news.is_empty() {
             return false;
         }
@@ -357,15 +357,15 @@ impl Unsent {
         drop(self.append(false, |out| {
             for (id, placed) in &news {
                 match placed {
-                    Placed::Refused(why) => put_state(out, *id, WaitingState::Failed(*why)),
-                    Placed::There | Placed::Unknown => put_gone(out, *id),
+                    RoomOutcome::Refused(why) => put_state(out, *id, WaitingState::Failed(*why)),
+                    RoomOutcome::There | RoomOutcome::Unknown => put_gone(out, *id),
                 }
             }
         }));
         for (id, placed) in news {
             match placed {
-                Placed::Refused(why) => self.set(id, WaitingState::Failed(why)),
-                Placed::There | Placed::Unknown => drop(self.remove(id)),
+                RoomOutcome::Refused(why) => self.set(id, WaitingState::Failed(why)),
+                RoomOutcome::There | RoomOutcome::Unknown => drop(self.remove(id)),
             }
         }
         true
@@ -390,9 +390,9 @@ impl Unsent {
         for id in ids {
             self.remove(id);
         }
-        self.numbers = self.numbers.split_off(&upto.saturating_sub(REMEMBERED));
+        self.numbers = self.numbers.split_off(&upto.saturating_sub(REMEMBERED_NUMBERS));
         let length = self.journal.as_ref().map_or(0, Journal::length);
-        let most = if self.messages.is_empty() { EMPTIED } else { limits::OUTBOX_FILE };
+        let most = if self.messages.is_empty() { COMPACT_BYTES } else { limits::OUTBOX_FILE };
         if length > most && self.bytes < limits::OUTBOX_BYTES / 8 {
             self.stale = true;
             self.repair_later();
@@ -415,7 +415,7 @@ impl Unsent {
     }
 
     /// Fails the messages that are addressed by ID, because the device moves to another cluster,
-    /// where the same IDs mean others.
+    /// where the same IDs refer to other users and rooms.
     pub(super) fn leave_cluster(&mut self) {
         let known = |m: &&WaitingMessage| matches!(m.to, Recipient::Known(_));
         let ids: Vec<u64> = self.messages.values().filter(known).map(|m| m.id.0).collect();
@@ -451,7 +451,7 @@ impl Unsent {
         self.away.clear();
         self.reconcile(done, last, true);
         for id in self.accepted.clone().into_keys() {
-            // It is no longer possible to tell whether the messages were placed.
+            // It is no longer possible to tell whether the messages reached their rooms.
             self.set(id, WaitingState::Failed(Refusal::UnknownDevice));
         }
         let sent: Vec<_> = std::mem::take(&mut self.numbers).into_iter().collect();

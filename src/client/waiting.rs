@@ -60,11 +60,9 @@ pub enum WaitingState {
         /// The send number, as in [`Outgoing`](super::Outgoing) and the events.
         number: u64,
     },
-    /// The cluster has the message, for a room of another cluster, which has not placed it yet.
-    Accepted {
-        /// The send number.
-        number: u64,
-    },
+    /// The cluster has the message, for a room of another cluster, which has not appended it to the
+    /// room yet.
+    Accepted { number: u64 },
     /// The message cannot be delivered. Its text is kept until it is withdrawn or retried.
     Failed(Refusal),
 }

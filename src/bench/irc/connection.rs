@@ -1,4 +1,4 @@
-//! As much of an IRC client as the benchmark needs. It works with any server.
+//! A minimal IRC client for the benchmark. It works with any server.
 
 use crate::bench::clients::DEADLINE;
 use crate::tls::{self, Fingerprint, Stream};
@@ -34,7 +34,7 @@ impl IrcConnection {
                  USER {nick} 0 * :{nick}\r\nCAP END\r\n"
             );
             connection.send(hello.as_bytes()).await?;
-            // The end of the message of the day, or that there is none.
+            // Wait for RPL_ENDOFMOTD or ERR_NOMOTD, which end the registration.
             while !matches!(connection.next().await?.0, "376" | "422") {}
             anyhow::Ok(connection)
         };

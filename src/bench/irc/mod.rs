@@ -26,7 +26,7 @@ use tokio::time::{sleep, timeout_at};
 
 /// Idle clients of one user. Each user costs a password hash.
 const DEVICES: usize = 20;
-/// Time for a server to finish what logins have caused.
+/// Pause for a server's background work after the logins.
 const SETTLE: Duration = Duration::from_secs(1);
 /// Lines that an IRC sender writes at once.
 const BATCH: u64 = 64;
@@ -113,7 +113,7 @@ async fn idle(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<u64> {
     Ok(after.saturating_sub(before) / u64::from(irc.clients))
 }
 
-/// Creates a token for an IRC client. A new cluster takes a moment until it has tokens.
+/// Creates a token for an IRC client. A new cluster takes a moment until it supports tokens.
 async fn token(user: &BenchClient) -> anyhow::Result<String> {
     let token = DeviceToken::new(rand::random(), rand::random());
     let (device, token_hash) = (token.device, *blake3::hash(&token.secret).as_bytes());
@@ -129,7 +129,8 @@ async fn token(user: &BenchClient) -> anyhow::Result<String> {
     }
 }
 
-/// The leader places the two on its followers in turn, as in the job `stream`.
+/// Streams from a rustchat sender to an IRC receiver. The leader assigns the two to its followers
+/// in turn, as in the job `stream`.
 async fn through_gateway(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<Figures> {
     let from = log_in(&plan.finding, account("sender".to_owned())).await?;
     let to = log_in(&plan.finding, account("receiver".to_owned())).await?;

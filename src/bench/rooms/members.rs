@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tokio::time::interval;
 
-/// Time limit for a new cluster to have rooms; far more than it needs.
+/// Time limit for a new cluster to support rooms; far more than it needs.
 const ROOMS_TIME: Duration = Duration::from_secs(30);
 /// How often the servers are polled meanwhile.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -48,7 +48,7 @@ pub(crate) async fn enter(
     join(plan, &room, sender, people).await
 }
 
-/// Waits until all servers have rooms. New clusters get them soon after their first election.
+/// Waits until all servers support rooms, which a new cluster does soon after their first election.
 pub(crate) async fn wait_for_rooms(finding: &Finding) -> anyhow::Result<()> {
     let server = finding.servers.first().context("no server to measure")?;
     let (begin, mut look) = (Instant::now(), interval(POLL_INTERVAL));

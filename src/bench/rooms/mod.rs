@@ -17,8 +17,8 @@ use std::collections::BTreeSet;
 pub(crate) struct RoomPlan {
     /// Members besides the sender; at least 1.
     pub members: u32,
-    /// How many of them are connected: a round for each number. None may be 0, and those above
-    /// `members` stand for all of them.
+    /// How many of them are connected: a round for each number. None may be 0, and larger ones than
+    /// `members` are capped at it.
     pub connected: Vec<u32>,
     /// Messages per second after the stream; at least 1.
     pub per_second: u32,
@@ -52,11 +52,11 @@ pub(crate) struct RoomsReport {
     pub verdict: Option<Verdict>,
 }
 
-/// Sends `plan.messages` messages as fast as the window allows, then others at a fixed rate, in each
-/// round. The job in `plan` is ignored.
+/// Sends `plan.messages` messages as fast as the window allows, then others at a fixed rate, in
+/// each round. The job in `plan` is ignored.
 ///
 /// # Errors
-/// The servers have no rooms, or clients cannot register, or fail later.
+/// The servers do not support rooms, or clients cannot register, or fail later.
 pub(crate) async fn run(plan: &Plan, room: &RoomPlan) -> anyhow::Result<RoomsReport> {
     let [first, _] = steps(plan, room, room.most_connected());
     let mut participants = participants::log_in(&first).await?;

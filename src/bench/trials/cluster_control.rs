@@ -58,7 +58,7 @@ pub(crate) trait ClusterControl: Send {
     /// The disk usage cannot be determined.
     fn disk_use(&self, node_id: u32) -> anyhow::Result<DiskUse>;
 
-    /// Starts another server. Returns its address for clients when it votes.
+    /// Starts another server. Returns its client address once it is a voter.
     ///
     /// # Errors
     /// The server cannot be started, or is not accepted in time.

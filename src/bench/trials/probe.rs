@@ -15,7 +15,8 @@ use tokio::time::timeout;
 const RATE: u32 = 200;
 /// Bytes of a body.
 const SIZE: usize = 100;
-/// New clients are sent to the servers in turn. Among this many, two are on other servers.
+/// New clients are sent to the servers in turn. Among this many, at least two avoid any given
+/// server.
 const TRIES: u32 = 12;
 
 /// The two clients.

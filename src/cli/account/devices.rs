@@ -8,8 +8,8 @@ use crate::cli::talk::rfc3339;
 use crate::client::DeviceInfo;
 use serde_json::{Value, json};
 
-/// Digits of a device ID that are shown.
-const SHORT: usize = 12;
+/// Number of digits of a device ID that are shown.
+const SHORT_ID_DIGITS: usize = 12;
 
 /// Lists the devices, or revokes one.
 ///
@@ -47,7 +47,7 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
     match (meant.next(), meant.next()) {
         (None, _) => Err(Failure::usage(format!("no device of yours begins with {prefix:?}"))),
         (Some(_), Some(_)) => {
-            Err(Failure::usage(format!("several devices begin with {prefix:?}: write more of it")))
+            Err(Failure::usage(format!("several devices begin with {prefix:?}: give more digits")))
         }
         (Some(one), None) if one.own => {
             Err(Failure::usage("that is the device you are on: use `rustchat logout`"))
@@ -57,7 +57,7 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
 }
 
 pub(super) fn short(device: &DeviceInfo) -> String {
-    device.id.to_string().chars().take(SHORT).collect()
+    device.id.to_string().chars().take(SHORT_ID_DIGITS).collect()
 }
 
 fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {

@@ -13,7 +13,7 @@ use crate::irc::token::DeviceToken;
 use crate::wire::message::NewToken;
 use serde_json::{Value, json};
 
-/// A result for people, and for programs.
+/// The result of a subcommand, as text and as JSON.
 type Printed = Result<(String, Value), Failure>;
 
 /// Exits with 64 for a name that is taken or unknown, and with 69 if the server has no IRC.
@@ -37,7 +37,7 @@ pub(crate) async fn irc(command: &IrcCommand) -> Outcome {
 async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printed {
     if !(1..=LABEL_BYTES).contains(&name.len()) || name.contains(char::is_control) {
         return Err(Failure::usage(format!(
-            "{name:?} cannot be the name: {}",
+            "{name:?} is not a valid token name: {}",
             Refusal::LabelInvalid
         )));
     }

@@ -18,7 +18,7 @@ pub(crate) async fn logout(args: &LogoutArgs) -> Outcome {
     config.account.register = false;
     let (state, name) = (state_dir(&args.connect)?, config.account.name.clone());
     let found = Device::look(&state, &name)?;
-    may_go(&found, args.force, &name)?;
+    check_removable(&found, args.force, &name)?;
     if found.is_empty() {
         print_line(&format!("{name} is not logged in here"))?;
         return Ok(End::Done);
@@ -42,9 +42,9 @@ pub(crate) async fn logout(args: &LogoutArgs) -> Outcome {
     Ok(End::Done)
 }
 
-fn may_go(found: &[Found], force: bool, name: &str) -> Result<(), Failure> {
+fn check_removable(found: &[Found], force: bool, name: &str) -> Result<(), Failure> {
     if found.iter().any(|device| device.held) {
-        let text = format!("a chat of {name} runs here: end it first");
+        let text = format!("a chat of {name} is running here: quit it first");
         return Err(Failure::text(Kind::Refused, text));
     }
     let unsent: u64 = found.iter().map(|device| device.unsent).sum();
@@ -53,7 +53,7 @@ fn may_go(found: &[Found], force: bool, name: &str) -> Result<(), Failure> {
             Kind::Refused,
             format!(
                 "{unsent} messages of {name} are not sent yet: open the chat once more while a \
-                 server answers, or lose them with --force"
+                 server answers, or discard them with --force"
             ),
         ));
     }
@@ -73,15 +73,15 @@ mod tests {
         let look = || Device::look(state.path(), "alice").unwrap();
         assert_eq!(look(), []);
         let (device, mut outbox) = Device::take(state.path(), "alice", None).unwrap();
-        let why = may_go(&look(), true, "alice").unwrap_err();
+        let why = check_removable(&look(), true, "alice").unwrap_err();
         assert_eq!(why.kind, Kind::Refused);
         assert!(why.to_string().contains("a chat of alice runs here"), "{why}");
         let to = Target::Conversation(ConversationId(1));
         outbox.append(to, vec![Body::text("not sent")]).unwrap();
         drop((device, outbox));
-        let why = may_go(&look(), false, "alice").unwrap_err();
+        let why = check_removable(&look(), false, "alice").unwrap_err();
         assert!(why.to_string().starts_with("1 messages of alice are not sent yet"), "{why}");
-        assert!(may_go(&look(), true, "alice").is_ok());
+        assert!(check_removable(&look(), true, "alice").is_ok());
         let dir = look().remove(0).dir;
         Device::remove(&dir).unwrap();
         assert!(!dir.exists() && look().is_empty());

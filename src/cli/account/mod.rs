@@ -24,10 +24,10 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// Time limit for a login.
-const LOGIN: Duration = Duration::from_secs(30);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Logs in. If a password is needed, gets it for the user of `asks`, if given. Messages that arrive
-/// are left unread.
+/// Logs in. If a password is needed, asks for it as `asks` describes, or fails if that is `None`.
+/// Messages that arrive are left unread.
 async fn log_in(mut config: ClientConfig, asks: Option<&ConnectArgs>) -> Result<Client, Failure> {
     config.account.register = false;
     loop {
@@ -44,7 +44,7 @@ async fn log_in(mut config: ClientConfig, asks: Option<&ConnectArgs>) -> Result<
 /// Logs in once, within the time limit.
 async fn log_in_once(config: ClientConfig) -> Result<Result<Client, ClientError>, Failure> {
     let late = |_| Failure::text(Kind::Again, "not logged in within 30 s; try again later");
-    timeout(LOGIN, try_log_in(config)).await.map_err(late)
+    timeout(LOGIN_TIMEOUT, try_log_in(config)).await.map_err(late)
 }
 
 /// Logs in once, without a time limit.

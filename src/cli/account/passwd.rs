@@ -7,7 +7,7 @@ use crate::cli::connect::{ask, client_config, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::client::{ClientError, NewPassword};
 
-/// Changes the password, and logs the other devices out unless told otherwise.
+/// Changes the password, and logs the other devices out unless `--keep-devices` is given.
 ///
 /// Exits with 77 if the old password is wrong, and with 75 if no server answers in time.
 pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {

@@ -1,5 +1,5 @@
-//! `rustchat backup create`: writes a backup to a temporary file, verifies it, and only then gives
-//! it its name.
+//! `rustchat backup create`: writes a backup to a temporary file, verifies it, and only then moves
+//! it to its final name.
 
 use super::args::CreateArgs;
 use super::target::BackupFile;
@@ -72,7 +72,7 @@ async fn confirm(server: &Endpoint) -> Outcome {
         Err(http::Error::Refused(_)) => return Ok(End::Done),
         Err(why) => why.to_string(),
     };
-    warn(&format!("{server} has not noted the time of this backup: {why}"));
+    warn(&format!("{server} did not record the time of this backup: {why}"));
     Ok(End::Done)
 }
 

@@ -21,7 +21,7 @@ pub(super) async fn fetch(
     };
     let status = reply.status.as_u16();
     if status != 200 {
-        return Err(turned_down(server, status, &reply.bytes().await.map_err(broke)?));
+        return Err(refusal_failure(server, status, &reply.bytes().await.map_err(broke)?));
     }
     while let Some(bytes) = reply.next().await.map_err(broke)? {
         to.write(&bytes)?;
@@ -29,7 +29,7 @@ pub(super) async fn fetch(
     Ok(true)
 }
 
-fn turned_down(address: &Endpoint, status: u16, body: &[u8]) -> Failure {
+fn refusal_failure(address: &Endpoint, status: u16, body: &[u8]) -> Failure {
     let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
     let said = document["text"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
     let said = crate::chat::text::printable(said.trim());

@@ -4,7 +4,7 @@ use super::create::{node_id_at, open_stopped};
 use super::{about, open, print_line, verify};
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::owner::KeepOwner;
-use crate::cli::place::PlaceArgs;
+use crate::cli::place::DataLocationArgs;
 use crate::cli::wait_for;
 use crate::server::backup::{Checked, Merge, Merged};
 use crate::store::Store;
@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
-pub(super) fn run(files: &[PathBuf], args: &PlaceArgs) -> Outcome {
+pub(super) fn run(files: &[PathBuf], args: &DataLocationArgs) -> Outcome {
     let place = args.find()?;
     let _owner = KeepOwner::of_data(&place);
     let node_id = node_id_at(&place)?;

@@ -83,7 +83,8 @@ pub(super) fn warn(text: &str) {
     drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
 }
 
-/// Describes an undamaged backup, with the word `whole` unless it is partial.
+/// Prints the summary of an undamaged backup. The verdict is `whole`, or "partial" for a partial
+/// backup.
 fn print_verdict(file: &Path, whole: &str, checked: &Checked) -> Outcome {
     let verdict = if checked.head.is_partial() { "partial" } else { whole };
     print_line(&format!("{}: {verdict}, {}", file.display(), summary(checked)))?;
@@ -99,7 +100,7 @@ fn part(Checked { head, .. }: &Checked) -> Option<String> {
     let others = if head.is_partial() { "; other servers held the rest" } else { "" };
     match head.incomplete_slots.len() {
         0 => head.is_partial().then(|| format!("{slots}{others}")),
-        lost => Some(format!("{slots}{others}; the cluster had lost all copies of {lost} once")),
+        lost => Some(format!("{slots}{others}; the cluster once lost all copies of {lost} slots")),
     }
 }
 

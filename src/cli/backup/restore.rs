@@ -6,7 +6,7 @@ use crate::chat::shards::SLOTS;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::owner::KeepOwner;
-use crate::cli::place::{PlaceArgs, refused};
+use crate::cli::place::{DataLocationArgs, refused};
 use crate::cli::wait_for;
 use crate::config::StoreUrl;
 use crate::raft::NodeConfig;
@@ -19,11 +19,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
-/// Options of a restore.
 pub(super) struct RestoreOptions {
     /// The new cluster replaces the old one; otherwise it is a copy for inspection.
     pub successor: bool,
-    /// Move existing data aside.
     pub move_aside: bool,
     /// Accept a backup with only a part of the history.
     pub partial_ok: bool,
@@ -31,7 +29,7 @@ pub(super) struct RestoreOptions {
     pub bump: u64,
 }
 
-pub(super) fn run(file: &Path, args: &PlaceArgs, how: &RestoreOptions) -> Outcome {
+pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) -> Outcome {
     let checked = verify(file)?;
     if checked.head.is_partial() && !how.partial_ok {
         let text = format!(
@@ -96,7 +94,7 @@ struct RestoreTarget {
     keys: Option<PathBuf>,
 }
 
-fn target(args: &PlaceArgs, how: &RestoreOptions) -> Result<RestoreTarget, Failure> {
+fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget, Failure> {
     let machine = Machine::find(args.nodes.as_deref())?;
     let nodes = machine.nodes()?;
     let own = machine.own(&nodes, args.node)?;

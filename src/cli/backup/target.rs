@@ -36,7 +36,6 @@ impl BackupFile {
         self.file.write_all(bytes).map_err(|why| failed(&self.part, why))
     }
 
-    /// Syncs the file to disk.
     pub(super) fn sync(&self) -> Result<(), Failure> {
         self.file.sync_all().map_err(|why| failed(&self.part, why))
     }
@@ -47,7 +46,7 @@ impl BackupFile {
         match fs::hard_link(&self.part, to) {
             Ok(()) => {}
             Err(why) if why.kind() == io::ErrorKind::AlreadyExists => {
-                return Err(Failure::text(Kind::Refused, is_there(to)));
+                return Err(Failure::text(Kind::Refused, exists_message(to)));
             }
             // The file system may not support hard links.
             Err(_) => {
@@ -72,12 +71,12 @@ impl Drop for BackupFile {
 
 fn refuse_to_overwrite(path: &Path) -> Result<(), Failure> {
     if path.try_exists().map_err(|why| failed(path, why))? {
-        return Err(Failure::text(Kind::Refused, is_there(path)));
+        return Err(Failure::text(Kind::Refused, exists_message(path)));
     }
     Ok(())
 }
 
-fn is_there(path: &Path) -> String {
+fn exists_message(path: &Path) -> String {
     format!("{} is there already and is not overwritten", path.display())
 }
 

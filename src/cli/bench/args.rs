@@ -62,8 +62,8 @@ pub enum JobArgs {
         #[command(flatten)]
         room: RoomArgs,
     },
-    /// Searches among --messages messages, also while others send --rate messages per second.
-    /// --max-p99 is for these
+    /// Search among --messages messages, also while others send --rate messages per second.
+    /// --max-p99 applies to the messages sent during searches
     Search {
         #[command(flatten)]
         messages: MessagesArgs,
@@ -85,7 +85,7 @@ pub enum JobArgs {
 #[derive(Clone, Debug, Args)]
 pub struct MessagesArgs {
     #[command(flatten)]
-    pub place: PlaceArgs,
+    pub place: ClusterArgs,
     #[command(flatten)]
     pub load: LoadArgs,
 }
@@ -127,7 +127,7 @@ pub struct RoomArgs {
 
 /// Which servers to run the benchmark on.
 #[derive(Clone, Debug, Args)]
-pub struct PlaceArgs {
+pub struct ClusterArgs {
     /// Number of servers to start
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u32).range(1..=9))]
     pub servers: u32,

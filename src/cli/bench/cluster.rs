@@ -1,7 +1,7 @@
 //! The servers that a benchmark runs on: a running cluster, or servers that are started for it and
 //! removed afterwards.
 
-use super::args::PlaceArgs;
+use super::args::ClusterArgs;
 use crate::client::Finding;
 use crate::client::security::Security;
 use crate::client::status::status;
@@ -13,9 +13,9 @@ use anyhow::Context;
 use std::time::{Duration, Instant};
 
 /// Time limit for the first election; far more than it needs.
-const LEADER_TIME: Duration = Duration::from_secs(30);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Poll interval while waiting for a leader.
-const ASK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A cluster that has a leader.
 pub(super) struct Cluster {
@@ -28,7 +28,7 @@ pub(super) struct Cluster {
 
 impl Cluster {
     /// Connects to the cluster that the options name, or starts one.
-    pub(super) async fn of(args: &PlaceArgs) -> anyhow::Result<Self> {
+    pub(super) async fn of(args: &ClusterArgs) -> anyhow::Result<Self> {
         let security = args.trust.security();
         let cluster = match &args.server {
             Some(server) => {
@@ -49,7 +49,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Stops the servers that it started, and removes their data.
+    /// Stops the servers if the benchmark started them, and removes their data.
     pub(super) async fn end(self) -> anyhow::Result<()> {
         if self.servers.is_some() {
             drop(self.servers);
@@ -99,15 +99,15 @@ async fn remove(stores: &[StoreUrl]) -> anyhow::Result<()> {
 pub(super) async fn wait_for_leader(finding: &Finding) -> anyhow::Result<()> {
     let Finding { servers, security, .. } = finding;
     let start = Instant::now();
-    let mut ask = tokio::time::interval(ASK);
-    while start.elapsed() < LEADER_TIME {
+    let mut ask = tokio::time::interval(POLL_INTERVAL);
+    while start.elapsed() < ELECTION_TIMEOUT {
         ask.tick().await;
         for server in servers {
-            let node = status(server, ASK * 5, *security).await;
+            let node = status(server, POLL_INTERVAL * 5, *security).await;
             if node.is_ok_and(|node| node.leader.is_some()) {
                 return Ok(());
             }
         }
     }
-    anyhow::bail!("{} has no leader after {LEADER_TIME:?}", servers.join(", "))
+    anyhow::bail!("{} has no leader after {ELECTION_TIMEOUT:?}", servers.join(", "))
 }

@@ -3,7 +3,7 @@
 use anyhow::bail;
 
 /// Maximum number of files that a process has open besides the connections of clients.
-const OTHERS: u64 = 512;
+const OTHER_FILES: u64 = 512;
 
 /// Raises the limit of open files for this process and the servers it starts, if it is too low for
 /// this many clients. One server may hold all connections, and this process needs half as many
@@ -11,8 +11,8 @@ const OTHERS: u64 = 512;
 ///
 /// # Errors
 ///
-/// The system does not allow it. The message says how to raise the limit, and that `option` sets the
-/// number of clients.
+/// The system does not allow such a limit. The message says how to raise the limit, and that
+/// `option` sets the number of clients.
 pub(super) fn allow(clients: u32, option: &str) -> anyhow::Result<()> {
     let needed = needed(clients);
     let (now, most) = limits();
@@ -26,18 +26,18 @@ pub(super) fn allow(clients: u32, option: &str) -> anyhow::Result<()> {
     bail!(
         "{clients} clients need {needed} open files in one process, and {now} are allowed here \
          (at most {most}): raise that with `ulimit -n {needed}`, as root with `ulimit -Hn` first, \
-         or take fewer with {option} {}",
+         or use fewer clients with {option} {}",
         fitting(most)
     )
 }
 
 fn needed(clients: u32) -> u64 {
-    u64::from(clients) * 3 / 2 + OTHERS
+    u64::from(clients) * 3 / 2 + OTHER_FILES
 }
 
 /// The number of clients for which this many files are enough.
 fn fitting(files: u64) -> u64 {
-    files.saturating_sub(OTHERS) / 3 * 2
+    files.saturating_sub(OTHER_FILES) / 3 * 2
 }
 
 /// The current limit, and the maximum it can be raised to; `None` if unlimited.

@@ -18,7 +18,7 @@ use crate::client::Finding;
 use crate::client::security::Security;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
-use args::{BenchArgs, BoundArgs, IrcArgs, JobArgs, LoadArgs, MessagesArgs, PlaceArgs, RoomArgs};
+use args::{BenchArgs, BoundArgs, ClusterArgs, IrcArgs, JobArgs, LoadArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
@@ -116,7 +116,7 @@ async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
 }
 
 /// Connects to the cluster or starts one, and completes the plan with it.
-async fn on_cluster(place: &PlaceArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
+async fn on_cluster(place: &ClusterArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
     let cluster = Cluster::of(place).await?;
     let finding = cluster.finding.clone();
     let (own_servers, bad_logins) = (cluster.servers.is_some(), place.bad_logins);

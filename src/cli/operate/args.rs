@@ -13,8 +13,8 @@ pub struct AdminArgs {
     /// Admin address of a server on this machine (may be repeated) [default: from nodes.conf]
     #[arg(long, value_name = "HOST:PORT", env = "RUSTCHAT_ADMIN_ADDRESS")]
     pub admin: Vec<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf, else
-    /// that of the installed server]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
     #[command(flatten)]
@@ -43,7 +43,7 @@ pub struct OperatorArgs {
 }
 
 impl OperatorArgs {
-    /// Fills in the servers and the key, for the questions that need no login.
+    /// Completes `given` with the operator's servers and key, for queries that need no login.
     pub(in crate::cli) fn target(&self, given: &TargetArgs) -> TargetArgs {
         let mut target = given.clone();
         if target.node.is_empty() {
@@ -296,8 +296,8 @@ pub struct HealthArgs {
     /// Server to ask, by its client port [default: the one on this machine]
     #[arg(long, value_name = "HOST:PORT")]
     pub node: Option<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf, else
-    /// that of the installed server]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
     /// How long to wait for the answer

@@ -12,10 +12,11 @@ use std::time::Duration;
 
 pub(in crate::cli) struct AuditReader {
     admin: AdminArgs,
-    /// The one that answered last is first.
+    /// The endpoint that answered most recently comes first.
     endpoints: Vec<Endpoint>,
     timeout: Duration,
-    /// The ID after which reading starts, and how far it has come for each node.
+    /// The record ID after which reading starts. The next field has the last ID read from each
+    /// server.
     start: u64,
     read: BTreeMap<u32, u64>,
 }

@@ -13,7 +13,7 @@ use rand::distr::{Alphanumeric, SampleString};
 use serde_json::{Value, json};
 
 const PATH: &str = "/v1/hooks";
-/// Letters and digits of a bot's token: more than 200 bits.
+/// Length of a bot's token in letters and digits: more than 200 bits.
 const TOKEN_LENGTH: usize = 40;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -27,7 +27,7 @@ pub enum HookCommand {
         #[arg(long, value_parser = UserName::fold)]
         name: UserName,
         /// Where senders reach the servers, such as https://chat.example.org:7443 [default: the
-        /// address of the server that takes this command]
+        /// address of the server that runs this command]
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
         #[command(flatten)]
@@ -120,7 +120,7 @@ pub(crate) async fn bot(command: &BotCommand) -> Outcome {
     show_secret(admin, &wanted, |_| token).await
 }
 
-/// Sends a command. Only the secret goes to standard output, so that scripts can take it.
+/// Sends a command. Only the secret goes to standard output, so that scripts can capture it.
 async fn show_secret(
     admin: &AdminArgs,
     wanted: &Value,

@@ -16,16 +16,16 @@ use tokio::time::timeout;
 /// Connect timeout. The server runs on this machine.
 const CONNECT: Duration = Duration::from_secs(2);
 /// Timeout for looking up a server's host name.
-pub(super) const LOOK_UP: Duration = Duration::from_secs(15);
+pub(super) const DNS_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for the answer; longer than any admin command takes.
 pub(super) const ANSWER: Duration = Duration::from_secs(60);
 
-/// Where a server takes admin commands, as `host:port`.
+/// Where a server accepts admin commands, as `host:port`.
 #[derive(Clone)]
 pub(in crate::cli) enum Endpoint {
-    /// Its admin port.
+    /// The server's admin port.
     Local(String),
-    /// Its client port.
+    /// The server's client port, which needs an operator's login.
     Remote(String, &'static OperatorLogin),
 }
 
@@ -41,7 +41,7 @@ pub(in crate::cli) enum Error {
     /// There was no connection, so nothing was sent.
     #[error("{0}")]
     Connect(String),
-    /// The operator could not log in, and other servers would say the same.
+    /// The operator could not log in, and other servers would refuse the login, too.
     #[error("{0}")]
     Login(Failure),
     /// The server rejected the request and did nothing.
@@ -111,8 +111,8 @@ pub(super) async fn ask_within(
     serde_json::from_slice(&answer).map_err(|_| {
         let text = match status {
             StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => format!(
-                "it does not know it ({status}). Upgrade that server to version {}; `rustchat \
-                 status` shows which one it runs",
+                "the server does not know it ({status}). Upgrade that server to version {}; \
+                 `rustchat status` shows which one it runs",
                 env!("CARGO_PKG_VERSION")
             ),
             _ => format!("{status}: {}", String::from_utf8_lossy(&answer).trim()),
@@ -168,7 +168,7 @@ async fn send(
 
 async fn connect(address: &str) -> io::Result<Connection> {
     // A resolver tries the second name server only after 5 s.
-    let found = timeout(LOOK_UP, lookup_host(address)).await;
+    let found = timeout(DNS_TIMEOUT, lookup_host(address)).await;
     let found = found.map_err(|_| io::Error::other("the name servers do not answer"))?;
     let found: Vec<SocketAddr> = found?.collect();
     let stream = timeout(CONNECT, TcpStream::connect(found.as_slice())).await;

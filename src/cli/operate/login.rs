@@ -20,8 +20,8 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
-/// A session is used again only well before the server closes it for being idle, or old: the
-/// outcome of a command would be unknown then.
+/// A session is reused only well within the server's idle and age limits. If the server closed it
+/// during a command, the outcome would be unknown.
 const MAX_IDLE: Duration = Duration::from_secs(2);
 const MAX_AGE: Duration = Duration::from_secs(55);
 
@@ -46,7 +46,7 @@ pub(super) struct Session {
     used: Instant,
 }
 
-/// The client ports to try, first the one that answered last.
+/// The client ports to try, starting with the one that answered most recently.
 pub(super) async fn endpoints(name: &str, args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
     let given = &args.operator;
     if let Some(wrong) = given.server.iter().find(|server| names::split(server).is_none()) {
@@ -85,7 +85,7 @@ impl OperatorLogin {
         }
         let failed = |error| error_of(address, error);
         if known.key.is_none() {
-            // On a connection of its own, since the server does not wait for people.
+            // Use a separate connection: the server would time out while the user compares the key.
             let greeted = Greeted::connect(address, Security::of(None)).await.map_err(failed)?;
             let key = greeted.key().ok_or_else(|| Error::Connect("it has no key".to_owned()))?;
             check_key(address, &greeted.welcome, key).await.map_err(Error::Login)?;
@@ -143,8 +143,8 @@ fn error_of(address: &str, error: LoginError) -> Error {
     Error::Login(Failure::text(kind, printable(&format!("{address}: {error}"))))
 }
 
-/// Accepts the key that this user's chat knows the cluster by. Asks about a new one, and remembers
-/// it.
+/// Accepts the key that this user's chat has pinned for the cluster. Asks the user to confirm a new
+/// key, and pins it.
 async fn check_key(address: &str, welcome: &Welcome, key: Fingerprint) -> Result<(), Failure> {
     let state = std::env::var_os("RUSTCHAT_STATE").filter(|dir| !dir.is_empty());
     let state = state.map(PathBuf::from).or_else(|| config::dirs::state().ok());

@@ -1,4 +1,4 @@
-//! Commands that manage a running cluster. Questions go to every server. Changes go to one server,
+//! Commands that manage a running cluster. Queries go to every server. Changes go to one server,
 //! which forwards them to the leader if needed.
 
 pub(super) mod args;
@@ -179,7 +179,7 @@ pub(super) async fn send_order(admin: &AdminArgs, wanted: &Value) -> Result<Admi
     follow_order(admin, wanted, |_| ()).await
 }
 
-/// Repeats the command for as long as the server answers that history is moving for it.
+/// Repeats the command for as long as the server answers that history must be moved first.
 async fn follow_order(
     admin: &AdminArgs,
     wanted: &Value,
@@ -240,7 +240,7 @@ async fn fetch_within(
     Err(AdminReply::Nobody(nobody(admin, &why)))
 }
 
-/// Says that no server could be reached, and why not.
+/// The error message if no server could be reached, with the reasons.
 fn nobody(admin: &AdminArgs, why: &[String]) -> String {
     let why = why.join("; ");
     match admin.operator.operator {
@@ -309,11 +309,12 @@ async fn found(host: &str, unresolved: bool) -> Result<(), Failure> {
     if unresolved {
         return Ok(());
     }
-    let why = match tokio::time::timeout(http::LOOK_UP, tokio::net::lookup_host((host, 0))).await {
-        Ok(Ok(_)) => return Ok(()),
-        Ok(Err(error)) => error.to_string(),
-        Err(_) => "the name servers do not answer".to_owned(),
-    };
+    let why =
+        match tokio::time::timeout(http::DNS_TIMEOUT, tokio::net::lookup_host((host, 0))).await {
+            Ok(Ok(_)) => return Ok(()),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "the name servers do not answer".to_owned(),
+        };
     let text = format!(
         "the host {host} cannot be looked up ({why}), so the other servers would not find it; to \
          use the name all the same, add --unresolved"

@@ -10,7 +10,7 @@ use crate::wire::invitation;
 use rand::Rng;
 use serde_json::json;
 
-/// Without letters and digits that look alike.
+/// Characters of a code, without those that look alike.
 const LETTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
 /// Groups of five characters: more than 100 bits in all.
 const GROUPS: usize = 5;
@@ -41,7 +41,7 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
                 "with this code one new user may register within {valid}; it is not shown again"
             ));
             let id = invitation::id(invitation::hash(&code));
-            super::warn(&format!("`rustchat invite revoke {id}` takes it back"));
+            super::warn(&format!("`rustchat invite revoke {id}` makes it invalid"));
             Ok(End::Done)
         }
         answer => report(answer),

@@ -42,10 +42,10 @@ pub enum RoomsCommand {
         /// Name of the room
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
         room: RoomName,
-        /// Name of the user; *@CLUSTER stands for everybody in a linked cluster
+        /// Name of the user; *@CLUSTER means everybody in a linked cluster
         #[arg(value_parser = guest)]
         user: String,
-        /// What the user is from now on
+        /// The user's new role
         #[arg(value_enum)]
         role: RoleName,
         #[command(flatten)]
@@ -113,7 +113,7 @@ pub struct SetArgs {
     /// Only moderators and owners can write
     #[arg(long, value_enum)]
     pub moderated: Option<Switch>,
-    /// Whoever joins can read earlier messages, from this change on
+    /// New members can read earlier messages, from this change on
     #[arg(long, value_enum)]
     pub shared_history: Option<Switch>,
     /// New users are members at once

@@ -149,7 +149,7 @@ fn member_table(members: &[Value]) -> String {
     std::iter::once(head).chain(members.iter().map(line)).collect::<Vec<_>>().join("\n")
 }
 
-/// Owners first, banned users last, and by name among equals.
+/// Owners first, banned users last, and by name within a role.
 fn rank(member: &Value) -> (Reverse<Option<RoomRole>>, String) {
     (Reverse(role_of_word(text(member, "role"))), text(member, "user").to_owned())
 }

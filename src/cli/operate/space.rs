@@ -91,7 +91,7 @@ struct ListArgs {
     admin: AdminArgs,
 }
 
-/// A limit needs its unit: `90` meant as days would remove everything.
+/// Requires a unit: a bare `90`, meant as days but read as seconds, would remove everything.
 fn parse_limit(text: &str, number: Option<u64>) -> Option<Value> {
     match text {
         "none" | "forever" => Some(json!("none")),

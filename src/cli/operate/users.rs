@@ -56,7 +56,7 @@ pub(super) async fn invitations(command: &InviteCommand) -> Outcome {
     let result = match command {
         InviteCommand::List(call) => list(call, INVITATIONS, "invitations", invitation_table).await,
         InviteCommand::Revoke { which, call } => {
-            // A code never leaves this program.
+            // Only the ID is sent to the server, never the code.
             let is_code = which.len() > invitation::ID_DIGITS;
             let id = if is_code { invitation::id(invitation::hash(which)) } else { which.clone() };
             let (path, wanted) = (format!("{INVITATIONS}/revoke"), json!({ "id": id }));
@@ -181,7 +181,7 @@ async fn description(who: &NamedArgs) -> Result<Value, AdminReply> {
     Ok(request(&who.call, &path(who, "name"), None).await?["user"].take())
 }
 
-/// Repeats an order about a user's messages until it has reached their end.
+/// Repeats a paged admin command until it has covered all of the user's messages.
 async fn each_page(
     who: &NamedArgs,
     word: &str,

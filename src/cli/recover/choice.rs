@@ -13,7 +13,7 @@ pub(super) struct Choice {
     pub missing: BTreeSet<u64>,
     /// Node IDs of servers from an earlier generation: an earlier recovery left them behind.
     pub outdated: Vec<String>,
-    /// The remaining servers are a majority, so no recovery is needed.
+    /// Whether the remaining servers are a majority, so that no recovery is needed.
     pub majority: bool,
     /// The missing servers may have acknowledged messages that are in none of the plans.
     pub may_lose: bool,

@@ -1,4 +1,4 @@
-//! What the remaining servers hold of a sharded history, and how it is brought together.
+//! What the remaining servers hold of a sharded history, and how to merge it.
 
 use super::plan::Plan;
 use crate::chat::command::Command;
@@ -85,7 +85,7 @@ pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
     all
 }
 
-/// The commands that bring the other servers' history to `best`, once it is recovered.
+/// The commands that copy the other servers' history to `best`, once it is recovered.
 pub(super) fn steps(plans: &[Plan], best: &Plan) -> Vec<String> {
     let (mut steps, mut files) = (Vec::new(), Vec::new());
     for plan in donors(plans, best) {

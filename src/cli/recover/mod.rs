@@ -1,6 +1,6 @@
 //! `rustchat recover`: continues a cluster with one of its remaining servers after a majority is
-//! lost for good. While the servers are stopped, a plan file is made for each, which says what the
-//! server has. The plans are compared, and the chosen server becomes the only voter.
+//! lost permanently. While the servers are stopped, a plan file is made for each, which says what
+//! the server has. The plans are compared, and the chosen server becomes the only voter.
 
 pub(super) mod args;
 
@@ -12,7 +12,7 @@ mod quorum;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::owner::KeepOwner;
-use super::place::{PlaceArgs, refused};
+use super::place::{DataLocationArgs, refused};
 use super::shell;
 use super::talk::rfc3339;
 use crate::chat::text::{printable, printable_json};
@@ -43,7 +43,7 @@ pub(super) fn run(command: &RecoverCommand) -> Outcome {
 }
 
 /// Makes the plan of a stopped server.
-fn make_plan(args: &PlaceArgs) -> Result<Plan, Failure> {
+fn make_plan(args: &DataLocationArgs) -> Result<Plan, Failure> {
     let place = args.find()?;
     let _owner = KeepOwner::of_data(&place);
     let survey = check::survey(&place).map_err(refused)?;
@@ -52,7 +52,7 @@ fn make_plan(args: &PlaceArgs) -> Result<Plan, Failure> {
 
 fn make(
     out: &mut impl Write,
-    place: &PlaceArgs,
+    place: &DataLocationArgs,
     file: Option<&Path>,
     json: bool,
 ) -> Result<(), Failure> {

@@ -1,5 +1,5 @@
-//! The plan file: what one stopped server has. The files of all remaining servers are brought
-//! together and compared.
+//! The plan file: what one stopped server has. The files of all remaining servers are merged and
+//! compared.
 
 use super::history::HeldHistory;
 use crate::chat::text::printable_json;
@@ -53,7 +53,8 @@ pub(super) struct Plan {
     pub history: Option<HeldHistory>,
     /// Node ID of the server.
     pub id: String,
-    /// Random ID of the server's data, which tells it from other data of the same node.
+    /// Random ID of the server's data, which distinguishes it from other data under the same node
+    /// ID.
     pub incarnation: String,
     /// The last entry in the log.
     pub last: Option<LogPosition>,

@@ -9,7 +9,7 @@ use crate::chat::text::printable;
 use crate::cli::outcome::End;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::owner::KeepOwner;
-use crate::cli::place::{PlaceArgs, refused};
+use crate::cli::place::{DataLocationArgs, refused};
 use crate::cli::wait_for;
 use crate::clock::now_ms;
 use crate::raft::recovery::{self, Recovered};
@@ -23,7 +23,7 @@ use tokio::task::spawn_blocking;
 
 pub(super) fn run(
     out: &mut impl Write,
-    place: &PlaceArgs,
+    place: &DataLocationArgs,
     file: &Path,
     accepted: &str,
     bump: u64,
@@ -51,7 +51,9 @@ pub(super) fn run(
         done = Some(change(&place, &now, bump).await?);
         Ok(End::Done)
     })?;
-    let Some((copy, rescued)) = done else { return Err(Failure::text(Kind::Bug, "nothing done")) };
+    let Some((copy, rescued)) = done else {
+        return Err(Failure::text(Kind::Bug, "the recovery did not run"));
+    };
     report(out, &now, &copy, &rescued, &history::steps(&plans, &now))
 }
 
@@ -73,7 +75,7 @@ fn check(now: &Plan, plans: &[Plan], best: &Plan) -> Result<(), Failure> {
     }
     if best.incarnation != now.incarnation {
         return refuse(format!(
-            "server {} has more than this one: run this on server {}, and on no other",
+            "server {} has newer data than this one: run this on server {}, and on no other",
             best.id, best.id
         ));
     }

@@ -32,7 +32,7 @@ pub enum SelftestCommand {
     Disk {
         /// A directory on the disk [default: where this machine's server keeps its data]
         dir: Option<PathBuf>,
-        /// Least rate of large writes, per second
+        /// Minimum rate of large writes, per second
         #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = crate::config::units::size)]
         min_rate: u64,
         #[command(flatten)]
@@ -71,7 +71,7 @@ struct Finding {
     name: &'static str,
     ok: bool,
     text: String,
-    /// The figures in the text, for programs.
+    /// The figures from `text`, for `--json`.
     measured: Value,
 }
 

@@ -1,4 +1,4 @@
-//! Writes the directory of a new cluster: `nodes.conf`, keys, invitations and the servers' archives.
+//! Writes the directory of a new cluster: `nodes.conf`, keys, invitations and server archives.
 
 use super::plan::Plan;
 use super::{AUTHORITY, NODES, PUBLIC, SETTINGS, invitations};

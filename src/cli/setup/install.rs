@@ -12,7 +12,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, fchown, lchown};
 use std::path::Path;
 
-/// A server's files have a few kilobytes.
+/// Size limit of the unpacked archive, in bytes. A server's files have a few kilobytes.
 const LARGEST: u64 = 1 << 20;
 
 pub(super) fn run(archive: &Path, into: &Path) -> Outcome {
@@ -38,8 +38,8 @@ pub(super) fn run(archive: &Path, into: &Path) -> Outcome {
     Ok(End::Done)
 }
 
-/// Names the server of an archive. Fails on any other file than a server's, so that no path leads
-/// out of the directory.
+/// Describes the server that an archive is for. Rejects unexpected files, so that no path can
+/// escape the directory.
 fn describe(files: &Files) -> Result<String, String> {
     let needed = [NODES, SETTINGS, AUTHORITY];
     if let Some(missing) = needed.iter().find(|name| !files.contains_key(**name)) {
@@ -49,7 +49,7 @@ fn describe(files: &Files) -> Result<String, String> {
     let nodes = nodes.map_err(|all| Failure::from(all).to_string())?;
     let key = |node: &config::Node| format!("keys/node-{}.pem", node.node_id);
     let own = nodes.nodes.iter().find(|node| files.contains_key(&key(node)));
-    let own = own.ok_or("it has no server's key")?;
+    let own = own.ok_or("it has no server key")?;
     let secrets = [key(own), format!("keys/{}", invitations::FILE)];
     match files.keys().find(|name| !needed.contains(&name.as_str()) && !secrets.contains(name)) {
         Some(other) => Err(format!("it has the file {other:?}")),
@@ -87,7 +87,7 @@ fn write(files: &Files, into: &Path, owner: Option<&service::User>) -> Result<()
             fchown(&file, Some(owner.uid), Some(owner.gid)).map_err(|why| failed(&path, &why))?;
         }
     }
-    // The server notes beside its key that its cluster exists.
+    // The server needs write access here, to record that its cluster exists.
     let given = owner.map_or(Ok(()), |owner| lchown(&keys, Some(owner.uid), Some(owner.gid)));
     given.map_err(|why| failed(&keys, &why))
 }

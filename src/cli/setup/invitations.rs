@@ -1,5 +1,5 @@
-//! The invitations with which a cluster is founded. Their file lies beside each server's key and
-//! has one line for each: the hash of its code, and when it expires.
+//! The initial invitations of a new cluster. Their file is stored beside each server's key, with
+//! one line per invitation: the hash of its code, and when it expires.
 
 use crate::chat::command::Command;
 use crate::chat::write::{Invitation, Registration};
@@ -17,14 +17,14 @@ pub(super) fn text(codes: &[String], now_ms: u64) -> String {
     codes.iter().map(|code| format!("{} {expires_at_ms}\n", hash(code))).collect()
 }
 
-/// The commands that follow the founding of the cluster; none without the file.
+/// The commands to propose right after the cluster is initialized; none without the file.
 ///
 /// # Errors
-/// The file cannot be used. To ignore it would leave registration open.
+/// The file cannot be used. Ignoring it would leave registration open.
 pub(in crate::cli) fn commands(keys: &Path) -> Result<Vec<Command>, Failure> {
     let file = keys.join(FILE);
     let wrong = |why: &dyn std::fmt::Display| {
-        let advice = "take it from this server's archive again, or remove it";
+        let advice = "copy it from this server's archive again, or remove it";
         Failure::config(format!("{}: {why}; {advice}", file.display()))
     };
     let text = match std::fs::read_to_string(&file) {

@@ -24,7 +24,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Asks on the terminal for what the options leave open.
+    /// Asks on the terminal for the values that the options do not give.
     pub(super) fn of(args: &SetupArgs) -> Result<Self, Failure> {
         let asks = args.cluster.is_none() || args.hosts.is_empty();
         if asks && !io::stdin().is_terminal() {
@@ -88,7 +88,7 @@ fn node_tables(hosts: &[String]) -> String {
     let mut text = String::new();
     for (at, host) in hosts.iter().enumerate() {
         text += &format!("\n[[node]]\nid = {}\nhost = {}\n", at + 1, quoted(host));
-        // On its own machine, a host name often stands for a loopback address.
+        // On its own machine, a host name often resolves to a loopback address.
         if host.parse::<IpAddr>().is_err() && !is_loopback(host) {
             text += "listen = \"0.0.0.0\"\n";
         }

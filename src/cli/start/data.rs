@@ -14,7 +14,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-/// Older keys were most likely made for a cluster that exists already.
+/// Keys older than this were most likely made for a cluster that exists already.
 const NEW_KEYS: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// What is known about the data when a server starts.
@@ -121,24 +121,26 @@ fn holds_data(dir: &Path) -> Result<bool, Unready> {
 /// Returns warnings about the data, and about a missing cluster ID in `nodes.conf`. Fails if this
 /// user may not access the data.
 pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
-    let mut odd = Vec::new();
+    let mut warnings = Vec::new();
     let named = running.nodes.cluster_id.is_some() || running.file.is_none();
     if !named && tls::origin_of(&running.keys.value).is_none() {
-        odd.push(
+        warnings.push(
             "nodes.conf has no `cluster_id`: without it, servers that lost their disks could start a \
              second, empty cluster. `rustchat status --json` prints the ID"
                 .to_owned(),
         );
     }
     match find(running, false, false) {
-        Ok(data) if data.founders == Founders::Nobody && is_embedded(running) => odd.push(format!(
-            "the data of this server is gone: there is none in {}",
-            running.data.value.display()
-        )),
+        Ok(data) if data.founders == Founders::Nobody && is_embedded(running) => {
+            warnings.push(format!(
+                "the data of this server is gone: there is none in {}",
+                running.data.value.display()
+            ))
+        }
         Ok(_) => {}
-        Err(Unready::Late(why)) => odd.push(why),
+        Err(Unready::Late(why)) => warnings.push(why),
         // Only a warning: the configuration may be right, and the data in the wrong place.
-        Err(Unready::Wrong(why)) => odd.push(why.to_string()),
+        Err(Unready::Wrong(why)) => warnings.push(why.to_string()),
     }
     let dir = &running.data.value;
     let wanted = Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK;
@@ -147,7 +149,7 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
         let text = format!("user {uid} may not write the data in {dir}: chown -R {uid} {dir}");
         return Err(Failure::config(text));
     }
-    Ok(odd)
+    Ok(warnings)
 }
 
 fn has_entries(dir: &Path) -> bool {
@@ -161,7 +163,7 @@ fn notes(running: &Effective) -> Vec<PathBuf> {
     if secured {
         files.push(founded::beside_keys(&running.keys.value, running.own.node_id));
     }
-    // The directory of the keys may be read-only, or lie beside the data and be lost with it.
+    // The directory of the keys may be read-only, or be on the data's disk and get lost with it.
     if (secured && is_embedded(running)) || running.file.is_none() {
         files.extend(founded::of_user(&running.data.value));
     }
@@ -210,7 +212,8 @@ fn elsewhere(running: &Effective, noted: Option<&Founded>) -> Option<(PathBuf, S
 
 fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Unready> {
     let FoundingFacts { data, servers, new, named, .. } = facts;
-    // A database is opened later.
+    // Only with the embedded store is it certain here that there is no data: a database is opened
+    // later.
     let (shown, alone) = (data.display(), *servers == 1 && embedded);
     let of_keys = facts.keys.map(|(origin, _)| origin.cluster);
     let noted = facts.noted.as_ref();
@@ -221,7 +224,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     {
         return Err(Unready::Late(format!(
             "the disk with the data of this server is not mounted: {shown} was on {}. If that disk is \
-             gone for good, remove {}",
+             permanently lost, remove {}",
             mount.display(),
             file.display()
         )));
@@ -230,7 +233,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
         return Ok(known);
     }
     if *new {
-        // An ID that clients know must not return with another history.
+        // Never reuse a cluster ID that clients know for a new, empty history.
         let id = of_keys.filter(|_| noted.is_none());
         return match named {
             Some(named) if id != Some(*named) => Err(Unready::Wrong(Failure::config(
@@ -243,7 +246,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     if let Some((there, name)) = facts.elsewhere.as_ref().filter(|_| embedded) {
         return Err(Unready::Wrong(Failure::config(moved(facts, there, name))));
     }
-    let way_out = "bring the data back, or start a new, empty cluster with `rustchat serve --new`";
+    let advice = "bring the data back, or start a new, empty cluster with `rustchat serve --new`";
     if let Some((noted, _)) = noted {
         let (cluster, id, old) = (&noted.cluster, &noted.cluster_id, noted.data.display());
         let lost = format!(
@@ -251,7 +254,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
              had its data in {old}"
         );
         if alone {
-            return Err(Unready::Late(format!("{lost}: {way_out}")));
+            return Err(Unready::Late(format!("{lost}: {advice}")));
         }
         if embedded {
             tracing::warn!("{lost}");
@@ -263,7 +266,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
         (Some(named), _) if Some(*named) != of_keys => match alone {
             true => Err(Unready::Late(format!(
                 "nodes.conf has the ID of a cluster that exists, but there is no data of it in \
-                 {shown}: {way_out}"
+                 {shown}: {advice}"
             ))),
             false => Ok(known),
         },
@@ -275,16 +278,16 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
 
 fn moved(facts: &FoundingFacts, there: &Path, name: &str) -> String {
     let (own, there, now) = (facts.data.display(), there.display(), &facts.cluster_name);
-    let way_out = format!(
+    let advice = format!(
         "move that directory to {own}, name it with --data, or start a new, empty cluster with \
          `rustchat serve --new`"
     );
     if name == now {
-        return format!("the data of this server is in {there}, not in {own}: {way_out}");
+        return format!("the data of this server is in {there}, not in {own}: {advice}");
     }
     format!(
         "nodes.conf names the cluster {now:?}, but this server has data of cluster {name:?} in \
-         {there}, and none in {own}: write cluster = {name:?} again, {way_out}"
+         {there}, and none in {own}: write cluster = {name:?} again, {advice}"
     )
 }
 

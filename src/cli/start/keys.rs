@@ -1,4 +1,5 @@
-//! Loads the keys of a server that starts, and creates or renews them where this machine can.
+//! Loads the keys of a server that starts, creates them for a single-server cluster, and renews
+//! them if this machine has the cluster's key.
 
 use super::Unready;
 use crate::cli::effective::Effective;
@@ -52,7 +53,7 @@ pub(crate) fn of_server(
             let (from, until) = keys.dates();
             tracing::error!(
                 "nobody can connect: the certificate in {file} is valid from {from} until {until}. \
-                 `rustchat keys node {node_id} --renew` makes the next one"
+                 `rustchat keys node {node_id} --renew` creates a new one"
             );
             Ok(Some(identity))
         }
@@ -82,18 +83,18 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
     let identity = Identity::load(&file, node_id).map_err(|why| failure(why, node_id))?;
     let keys = identity.keys();
     let (from, until) = keys.dates();
-    let mut odd: Vec<String> = open_to_others(&file).into_iter().collect();
+    let mut warnings: Vec<String> = open_to_others(&file).into_iter().collect();
     let file = file.display();
     match keys.validity(SystemTime::now()) {
         Validity::Valid => {}
-        Validity::NotYet => odd.push(format!(
+        Validity::NotYet => warnings.push(format!(
             "{file}: the certificate is valid only from {from}: is this machine's clock right?"
         )),
-        Validity::Expired => odd.push(format!(
+        Validity::Expired => warnings.push(format!(
             "{file}: the certificate expired on {until}: run `rustchat keys node {node_id} --renew`"
         )),
     }
-    Ok(odd)
+    Ok(warnings)
 }
 
 /// A warning if other users may read the private key in the file.

@@ -1,5 +1,5 @@
-//! Waits for what a server needs before it can run and what may come late at boot: host names,
-//! addresses, disks, keys and the right time. Logs what is missing.
+//! Waits for prerequisites of a server that may be late at boot: host names, addresses, disks, keys
+//! and the right time. Logs what is missing.
 
 pub(super) mod data;
 pub(super) mod keys;
@@ -20,14 +20,14 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Minimum time before the same warning is repeated.
 const REPEAT: Duration = Duration::from_secs(600);
 /// An attempt that takes longer causes a warning of its own.
-const LONG: Duration = Duration::from_secs(5);
+const SLOW_ATTEMPT: Duration = Duration::from_secs(5);
 
 /// Why a server cannot start yet.
 #[derive(Debug)]
 pub(super) enum Unready {
     /// May resolve itself. The text says what is missing, and what to do if it stays missing.
     Late(String),
-    /// Stays until somebody changes something.
+    /// Permanent until an administrator fixes it.
     Wrong(Failure),
 }
 
@@ -39,7 +39,7 @@ impl<E: Into<Failure>> From<E> for Unready {
 
 /// A server that is starting, and can be told to stop meanwhile.
 pub(super) struct Start<'a> {
-    /// Asked for more time while the server waits.
+    /// The service manager, which is asked for more start-up time while the server waits.
     pub manager: &'a mut Manager,
     pub signals: &'a mut Signals,
     /// Cancelled when standard input closes, if the server runs with that option.
@@ -50,7 +50,7 @@ pub(super) struct Start<'a> {
 
 impl Start<'_> {
     /// Repeats `attempt` until it succeeds. Returns `None` if the server is told to stop. `what`
-    /// describes the attempt in the warning that it takes long.
+    /// describes the attempt in the warning about a slow attempt.
     ///
     /// # Errors
     ///
@@ -61,7 +61,7 @@ impl Start<'_> {
         attempt: impl Fn() -> Result<T, Unready> + Send + Sync + 'static,
     ) -> Result<Option<T>, Failure> {
         let attempt = Arc::new(attempt);
-        let mut told: Option<(String, Instant)> = None;
+        let mut last_warning: Option<(String, Instant)> = None;
         loop {
             let again = Arc::clone(&attempt);
             let (begun, mut tried) = (Instant::now(), spawn_blocking(move || again()));
@@ -69,7 +69,7 @@ impl Start<'_> {
                 tokio::select! {
                     done = &mut tried => match done {
                         Ok(Ok(done)) => {
-                            if told.is_some() {
+                            if last_warning.is_some() {
                                 self.print_line("the server has stopped waiting and starts");
                             }
                             return Ok(Some(done));
@@ -79,13 +79,13 @@ impl Start<'_> {
                         Err(why) => return Err(Failure::new(Kind::Bug, why)),
                     },
                     () = self.stopped() => return Ok(None),
-                    () = sleep(PAUSE) => match begun.elapsed() > LONG {
-                        true => self.warn(&mut told, &format!("{what} takes long")),
+                    () = sleep(PAUSE) => match begun.elapsed() > SLOW_ATTEMPT {
+                        true => self.warn(&mut last_warning, &format!("{what} is taking long")),
                         false => self.manager.waiting(what),
                     },
                 }
             };
-            self.warn(&mut told, &late);
+            self.warn(&mut last_warning, &late);
             tokio::select! {
                 () = self.stopped() => return Ok(None),
                 () = sleep(PAUSE) => {}
@@ -101,12 +101,12 @@ impl Start<'_> {
         self.manager.stopping();
     }
 
-    fn warn(&mut self, told: &mut Option<(String, Instant)>, why: &str) {
+    fn warn(&mut self, last_warning: &mut Option<(String, Instant)>, why: &str) {
         self.manager.waiting(why);
         let known = |(old, at): &(String, Instant)| old == why && at.elapsed() < REPEAT;
-        if !told.as_ref().is_some_and(known) {
+        if !last_warning.as_ref().is_some_and(known) {
             self.print_line(&format!("the server waits: {why}"));
-            *told = Some((why.to_owned(), Instant::now()));
+            *last_warning = Some((why.to_owned(), Instant::now()));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Selects log lines for a support bundle. rustchat logs no secrets and no message text, but
-//! libraries and panics may quote the data that they work on, so their texts are left out. So
-//! are those of the audit trail, which tell who logged in from where.
+//! libraries and panics may quote the data that they work on, so their texts are left out. So are
+//! the texts of audit lines, which reveal who logged in from where.
 
 use super::Bundle;
 use crate::chat::text::printable;
@@ -135,7 +135,7 @@ fn of_json(line: &str) -> Option<(u64, String)> {
     Some((at_ms, kept.to_string()))
 }
 
-/// Reads `TIME LEVEL target: text`. A library's span may stand before the target, with its fields.
+/// Reads `TIME LEVEL target: text`. A library's span and its fields may precede the target.
 fn of_text(line: &str) -> Option<(u64, String)> {
     let mut words = line.split_whitespace();
     let (time, level) = (words.next()?, words.next()?.parse::<tracing::Level>().ok()?);

@@ -1,6 +1,6 @@
 //! Chooses a device for a new process among the user's devices on this machine.
 
-use super::files::{self, Keep, private_dir, read, read_json, replace};
+use super::files::{self, Durability, private_dir, read, read_json, replace};
 use super::home::ClusterChoice;
 use super::{Device, DeviceDirectory, Found, Identity, UNSENT, merge};
 use crate::client::outbox::Outbox;
@@ -48,7 +48,7 @@ impl Candidate {
     }
 
     /// Suitability for a process with this `reader`, or with none. Higher is better.
-    fn worth(&self, reader: Option<&str>) -> u32 {
+    fn suitability(&self, reader: Option<&str>) -> u32 {
         let known = self.identity.as_ref().is_some_and(|identity| identity.cluster.is_some());
         match (reader, self.reader.as_deref()) {
             (Some(reader), Some(own)) if reader == own => 6,
@@ -83,9 +83,9 @@ pub(super) fn take(
         }
     }
     // The sort is stable, so the first of equals wins.
-    free.sort_by_key(|found| Reverse(found.worth(reader)));
+    free.sort_by_key(|found| Reverse(found.suitability(reader)));
     let new = (1..=limits::DEVICES).find(|n| !existing.contains(n));
-    let best = free.into_iter().next().filter(|best| best.worth(reader) > 0 || new.is_none());
+    let best = free.into_iter().next().filter(|best| best.suitability(reader) > 0 || new.is_none());
     let chosen = match (best, new) {
         (Some(best), _) => Some(best),
         (None, Some(new)) => Candidate::lock(&devices.join(new.to_string()))?,
@@ -97,7 +97,7 @@ pub(super) fn take(
     let dir = chosen.place.dir.clone();
     let at = |why| named(&dir, &why);
     if let Some(reader) = reader.filter(|reader| chosen.reader.as_deref() != Some(*reader)) {
-        replace(&dir.join(READER), reader.as_bytes(), Keep::Synced).map_err(at)?;
+        replace(&dir.join(READER), reader.as_bytes(), Durability::Synced).map_err(at)?;
     }
     let (mut device, outbox) = Device::open(chosen).map_err(at)?;
     for other in existing.iter().map(|n| devices.join(n.to_string())).filter(|other| *other != dir)
@@ -142,7 +142,7 @@ pub(super) fn copy_newest(path: &Path) {
             Some((fs::metadata(&file).ok()?.modified().ok()?, file))
         });
         let (_, newest) = others.max()?;
-        replace(path, &fs::read(newest).ok()?, Keep::Written).ok()
+        replace(path, &fs::read(newest).ok()?, Durability::Written).ok()
     };
     copied();
 }
@@ -209,7 +209,7 @@ fn is_at(file: &File, path: &Path) -> bool {
 
 /// Adds the path to an error and, where known, what to do.
 fn named(path: &Path, why: &io::Error) -> io::Error {
-    let cure = match why.kind() {
+    let advice = match why.kind() {
         io::ErrorKind::ReadOnlyFilesystem => ": name a directory that can be written with --state",
         io::ErrorKind::PermissionDenied => ": it must belong to the user who runs this program",
         io::ErrorKind::StorageFull => ": free some space first",
@@ -218,6 +218,6 @@ fn named(path: &Path, why: &io::Error) -> io::Error {
     let text = why.to_string();
     let place = path.display().to_string();
     let place = if text.contains(&place) { String::new() } else { format!("{place}: ") };
-    let cure = if text.ends_with(cure) { "" } else { cure };
-    io::Error::new(why.kind(), format!("{place}{text}{cure}"))
+    let advice = if text.ends_with(advice) { "" } else { advice };
+    io::Error::new(why.kind(), format!("{place}{text}{advice}"))
 }

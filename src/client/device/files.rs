@@ -41,7 +41,7 @@ pub(super) fn read_key(path: &Path) -> io::Result<DeviceKey> {
         return Ok(key);
     }
     let key = DeviceKey::generate()?;
-    replace(path, key.kept(), Keep::Synced)?;
+    replace(path, key.kept(), Durability::Synced)?;
     Ok(key)
 }
 
@@ -69,7 +69,7 @@ pub(super) fn write_have(
 ) -> io::Result<()> {
     let rows = have.iter().map(|(id, seq)| (id.to_string(), *seq));
     let mark = complete.then(|| (COMPLETE.to_owned(), 1));
-    replace(path, &json(&rows.chain(mark).collect::<BTreeMap<String, u64>>()), Keep::Written)
+    replace(path, &json(&rows.chain(mark).collect::<BTreeMap<String, u64>>()), Durability::Written)
 }
 
 /// Reads a file; `None` if it does not exist.
@@ -83,20 +83,20 @@ pub(super) fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
 /// Atomically replaces a JSON file. It survives a power failure.
 pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> io::Result<()> {
     private_dir(path.parent().unwrap_or(Path::new(".")))?;
-    replace(path, &json(value), Keep::Synced)
+    replace(path, &json(value), Durability::Synced)
 }
 
-/// What a file must survive.
+/// Durability of a write.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Keep {
-    /// The end of the process.
+pub(super) enum Durability {
+    /// Survives the end of the process.
     Written,
-    /// A power failure.
+    /// Survives a power failure.
     Synced,
 }
 
 /// Atomically replaces a file, readable only by this user. Errors name the file.
-pub(super) fn replace(path: &Path, bytes: &[u8], keep: Keep) -> io::Result<()> {
+pub(super) fn replace(path: &Path, bytes: &[u8], keep: Durability) -> io::Result<()> {
     // A unique name, because other processes of the user write the same file and must not rename
     // this one while it is half-written.
     let new =
@@ -107,7 +107,7 @@ pub(super) fn replace(path: &Path, bytes: &[u8], keep: Keep) -> io::Result<()> {
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     let written = options.open(&new).and_then(|mut file| {
         file.write_all(bytes)?;
-        if keep == Keep::Synced {
+        if keep == Durability::Synced {
             file.sync_data()?;
         }
         fs::rename(&new, path)
@@ -118,7 +118,7 @@ pub(super) fn replace(path: &Path, bytes: &[u8], keep: Keep) -> io::Result<()> {
         io::Error::new(why.kind(), format!("{}: {why}", path.display()))
     })?;
     match path.parent() {
-        Some(dir) if keep == Keep::Synced => File::open(dir)?.sync_all(),
+        Some(dir) if keep == Durability::Synced => File::open(dir)?.sync_all(),
         _ => Ok(()),
     }
 }

@@ -2,7 +2,7 @@
 //! Messages written for one cluster are never sent to another.
 
 use super::choose::Candidate;
-use super::files::{Keep, json, read_json, replace};
+use super::files::{Durability, json, read_json, replace};
 use super::{Device, Identity};
 use crate::chat::ids::ClusterId;
 use crate::limits;
@@ -194,7 +194,7 @@ impl Device {
             tie: self.tie.clone(),
         };
         // Saved twice, because the rest of the device is useless without its identity.
-        replace(&place.dir.join("device.json"), &json(&identity), Keep::Synced)?;
-        replace(&place.dir.join("device.bak"), &json(&identity), Keep::Synced)
+        replace(&place.dir.join("device.json"), &json(&identity), Durability::Synced)?;
+        replace(&place.dir.join("device.bak"), &json(&identity), Durability::Synced)
     }
 }

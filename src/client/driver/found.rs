@@ -18,8 +18,8 @@ impl Driver {
         self.security = found.security;
         self.guest_pending = found.visit;
         self.selector.found(self.now(), found.leader.seat, &found.servers);
-        let told: Vec<_> = found.servers.iter().map(address).collect();
-        let (to, placed) = self.reachability.way(found.asked, address(&found.leader), &told);
+        let reported: Vec<_> = found.servers.iter().map(address).collect();
+        let (to, placed) = self.reachability.route(found.asked, address(&found.leader), &reported);
         self.dial(to, placed);
     }
 
@@ -77,7 +77,7 @@ impl Driver {
     }
 }
 
-/// Why nobody can log in now.
+/// Describes a cluster without a leader, for the user.
 pub(super) fn no_leader(state: ClusterState) -> String {
     let ClusterState { live, voters, .. } = state;
     if live <= voters / 2 {

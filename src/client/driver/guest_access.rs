@@ -55,10 +55,10 @@ impl Driver {
         &mut self,
         to: String,
         placed: bool,
-        way: Result<HomeConnection, GuestError>,
+        relayed: Result<HomeConnection, GuestError>,
     ) {
-        match way {
-            Ok(way) => self.on_home_connected(to, way),
+        match relayed {
+            Ok(relayed) => self.on_home_connected(to, relayed),
             Err(GuestError::Redirect(to)) if !placed => self.dial(address(&to), true),
             Err(GuestError::Redirect(_)) => self.wait(None, format!("{to} redirects guests again")),
             Err(GuestError::Lost(why)) => self.wait(None, format!("{to}: {why}")),
@@ -71,8 +71,8 @@ impl Driver {
         }
     }
 
-    fn on_home_connected(&mut self, to: String, way: HomeConnection) {
-        let HomeConnection { conn, via, cluster, key, servers } = way;
+    fn on_home_connected(&mut self, to: String, relayed: HomeConnection) {
+        let HomeConnection { conn, via, cluster, key, servers } = relayed;
         if let Some(key) = key
             && let Err(error) = self.finder.pins.add(cluster, &via.cluster, key)
         {

@@ -4,7 +4,7 @@ use super::Driver;
 use super::found::no_leader;
 use crate::client::connecting::{LinkEvent, LinkState};
 use crate::client::server_finder::{FoundServer, address};
-use crate::client::unsent::Placed;
+use crate::client::unsent::RoomOutcome;
 use crate::client::{ClientError, ClientEvent, Connection};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -16,14 +16,15 @@ impl Driver {
             ClientEvent::Cluster(state) => Some(*state),
             _ => None,
         };
-        // A message for a room of another cluster comes back once that cluster has placed it.
+        // A message for a room of another cluster comes back once that cluster has appended it to
+        // the room.
         if let ClientEvent::Messages(run) = &event
             && run.group == 0
             && run.device == self.session.device()
         {
             let numbers = run.first_number..run.first_number + run.count();
             let result = |number: u64| {
-                if numbers.contains(&number) { Placed::There } else { Placed::Unknown }
+                if numbers.contains(&number) { RoomOutcome::There } else { RoomOutcome::Unknown }
             };
             self.shared.outbox().place(result);
         }

@@ -1,4 +1,4 @@
-//! Messages that answer or change others. They wait for a server as all messages do, see
+//! Replies, edits, deletions and reactions. They are queued like all messages, see
 //! [`Client::write`].
 
 use super::Client;
@@ -11,7 +11,7 @@ use crate::client::waiting::{LocalId, Recipient};
 use crate::limits;
 
 impl Client {
-    /// Answers a message. `to` is its conversation, or the other user of a direct one. The answer
+    /// Replies to a message. `to` is its conversation, or the other user of a direct one. The reply
     /// counts as a message.
     ///
     /// # Errors
@@ -43,8 +43,8 @@ impl Client {
         self.write(to, Body::edit(text, message)).await
     }
 
-    /// Deletes a message of this user. Moderators of a room may delete all messages there. Takes an
-    /// edit or a reaction back if `message` is one.
+    /// Deletes a message of this user. Moderators of a room may delete all messages there. If
+    /// `message` is an edit or a reaction, undoes it.
     ///
     /// # Errors
     /// As for [`Client::write`].
@@ -72,7 +72,7 @@ impl Client {
         self.write(to, Body::reaction(reaction, message)).await
     }
 
-    /// Returns one message of a conversation, such as the one that another message answers.
+    /// Returns one message of a conversation, such as the one that another message replies to.
     ///
     /// # Errors
     /// There is no such message for this user, some servers are not upgraded yet, no answer in

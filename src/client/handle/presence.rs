@@ -20,8 +20,9 @@ impl Client {
     }
 
     /// Reports that the user is writing a message, if others may know it
-    /// ([`PresenceSettings::visible`]). Call it at every key: the server is told every few seconds.
-    /// The members of the conversation see it until the message comes, or for some seconds.
+    /// ([`PresenceSettings::visible`]). Call it on every keystroke: reports to the server are
+    /// throttled to one every few seconds. The members of the conversation see it until the message
+    /// arrives, or for some seconds.
     pub fn writing(&self, conversation: ConversationId) {
         lock(&self.shared.presence_wishes).writing = Some(conversation);
         self.shared.wake.notify_one();

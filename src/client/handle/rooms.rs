@@ -66,8 +66,8 @@ impl QuestionSender {
 }
 
 impl Client {
-    /// Lists the rooms that the user may join or is in, in order of their names, which contain
-    /// `search`.
+    /// Lists the rooms whose name contains `search` and that the user may join or is in, sorted by
+    /// name.
     ///
     /// # Errors
     /// No answer in time, the servers have no rooms yet, or the client has ended.

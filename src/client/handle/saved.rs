@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) struct Saved {
     /// Index of its log entry.
     pub index: Option<u64>,
-    /// The entry may also be an earlier one.
+    /// `index` is only an upper bound.
     pub at_most: bool,
     /// Term of its log entry.
     pub term: Option<u64>,
@@ -42,7 +42,7 @@ impl Client {
     pub(crate) async fn saved(&self, conversation: ConversationId, seq: u64) -> Saved {
         let place = self.shared.log_places.get(conversation, seq);
         let Some(own) = lock(&self.shared.server).clone() else { return saved(place, 0, &[]) };
-        // The own server answers first, then the others are asked.
+        // `ask_all` asks the connected server first, then the members that it reports.
         let asked = vec![own.address.clone()];
         let rows = status::ask_all(asked, TIMEOUT, None, own.security).await;
         let applied = rows.iter().find(|row| row.addr == own.address).and_then(|row| row.fresh());

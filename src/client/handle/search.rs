@@ -9,11 +9,9 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
-/// Parts of a search that may wait for the program: all results, the end, and some that only report
-/// the progress.
+/// Capacity of the result channel: all results, the end, and a few progress reports.
 const PARTS: usize = limits::SEARCH_RESULTS + 8;
 
-/// Why a search failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SearchError {
     #[error("the server is older than this program and cannot search: upgrade the servers")]
@@ -22,7 +20,7 @@ pub enum SearchError {
     Client(#[from] ClientError),
 }
 
-/// A search that runs. Dropping it ends the search.
+/// A running search. Dropping it cancels the search.
 pub struct Search {
     shared: Arc<ClientShared>,
     parts: mpsc::Receiver<Result<Answer, ClientError>>,
@@ -31,8 +29,8 @@ pub struct Search {
 }
 
 impl Search {
-    /// The next part of the results; `None` after the end or an error. Results come while the
-    /// server still looks. After a lost connection, the search goes on by itself.
+    /// The next part of the results; `None` after the end or an error. Results arrive as the server
+    /// finds them. After a lost connection, the search resumes automatically.
     pub async fn next(&mut self) -> Option<Result<SearchPart, SearchError>> {
         if self.is_over {
             return None;
@@ -58,8 +56,8 @@ impl Drop for Search {
 }
 
 impl Client {
-    /// Looks for messages in all conversations that the user may read. A client runs one search at
-    /// a time; further ones wait.
+    /// Searches the messages of all conversations that the user may read. A client runs one search
+    /// at a time; further ones wait.
     ///
     /// # Errors
     /// No connection in time, or the client has ended. Refusals come with the results.

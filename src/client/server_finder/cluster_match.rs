@@ -93,7 +93,7 @@ impl ServerFinder {
         server: &str,
     ) -> ClusterMatch {
         let named = self.finding.cluster.as_deref();
-        // A cluster without an ID is not founded yet. The hello says which cluster the client
+        // A cluster without an ID is not initialized yet. The hello says which cluster the client
         // wants.
         if Some(cluster) == self.known() || cluster == ClusterId::default() {
             return ClusterMatch::Meant;

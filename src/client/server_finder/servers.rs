@@ -17,11 +17,11 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
 /// Time limit for a server to name the leader.
-const WHERE: Duration = Duration::from_millis(1500);
+const QUERY_TIMEOUT: Duration = Duration::from_millis(1500);
 /// Time limit for each DNS lookup. The next attempt uses the answer of a slower one.
-const LOOK_UP: Duration = Duration::from_millis(1000);
+const DNS_TIMEOUT: Duration = Duration::from_millis(1000);
 /// After the first server that knows a leader, others have this long to report a newer one.
-const NEWER: Duration = Duration::from_millis(50);
+const NEWER_LEADER_WAIT: Duration = Duration::from_millis(50);
 /// Maximum number of servers that are asked whether their cluster is a successor.
 const STAND_INS: usize = 3;
 
@@ -63,33 +63,36 @@ impl ServerFinder {
         servers: BTreeSet<String>,
     ) -> Result<FoundServer, FindError> {
         let named = servers.iter().any(|server| server.parse::<SocketAddr>().is_err());
-        let mut deadline = Instant::now() + WHERE + if named { LOOK_UP } else { Duration::ZERO };
+        let mut deadline =
+            Instant::now() + QUERY_TIMEOUT + if named { DNS_TIMEOUT } else { Duration::ZERO };
         let (from, security) = (self.finding.from, self.security());
         let ask = |server: String| async move {
-            let conn = dial::dial_again(from, &server, (LOOK_UP, WHERE), security);
-            let answer = dial::ask_over(conn, Purpose::Where, WHERE, None).await;
+            let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), security);
+            let answer = dial::ask_over(conn, Purpose::Where, QUERY_TIMEOUT, None).await;
             (server, answer)
         };
         let mut answers: FuturesUnordered<_> = servers.into_iter().map(ask).collect();
-        let mut heard = ServerAnswers::default();
+        let mut collected = ServerAnswers::default();
         while let Ok(Some((server, answer))) = timeout_at(deadline, answers.next()).await {
-            self.on_answer(&mut heard, server, answer);
-            if heard.best.is_some() {
-                deadline = deadline.min(Instant::now() + NEWER);
+            self.on_answer(&mut collected, server, answer);
+            if collected.best.is_some() {
+                deadline = deadline.min(Instant::now() + NEWER_LEADER_WAIT);
             }
         }
-        match (heard.best, heard.changed) {
+        match (collected.best, collected.changed) {
             (Some(best), _) => self.leader_of(best, false),
             // If the cluster itself answers too, a foreign server at one of its addresses does not
             // matter.
-            (None, Some(changed)) if !heard.proved => Err(FindError::Changed(changed)),
-            (None, _) if !heard.instead.is_empty() => self.ask_successors(heard.instead).await,
+            (None, Some(changed)) if !collected.proved => Err(FindError::Changed(changed)),
+            (None, _) if !collected.instead.is_empty() => {
+                self.ask_successors(collected.instead).await
+            }
             (None, _) => {
-                if let Some(state) = self.state_of(heard.leaderless).await {
+                if let Some(state) = self.state_of(collected.leaderless).await {
                     return Err(FindError::Leaderless(state));
                 }
                 // Always the same reason, because people see it again on each attempt.
-                let why = heard.why.into_values().next();
+                let why = collected.why.into_values().next();
                 Err(FindError::NoLeader(why.unwrap_or_else(|| "no server answers".to_owned())))
             }
         }
@@ -98,8 +101,8 @@ impl ServerFinder {
     /// Asks a server without a leader how many servers are up.
     async fn state_of(&self, server: Option<String>) -> Option<ClusterState> {
         let (from, server) = (self.finding.from, server?);
-        let conn = dial::dial_again(from, &server, (LOOK_UP, WHERE), self.security());
-        let (answer, _) = dial::ask_over(conn, Purpose::Status, WHERE, None).await.ok()?;
+        let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), self.security());
+        let (answer, _) = dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
         let ServerMsg::Status(status) = answer else { return None };
         let Status { leader, term, live, voters, .. } = *status;
         Some(ClusterState { leader, term, live, voters })
@@ -107,42 +110,42 @@ impl ServerFinder {
 
     fn on_answer(
         &self,
-        heard: &mut ServerAnswers,
+        collected: &mut ServerAnswers,
         server: String,
         answer: Result<(ServerMsg, Option<Fingerprint>), ConnError>,
     ) {
         let (answer, key) = match answer {
             Ok(answer) => answer,
             Err(error) => {
-                heard.changed = heard.changed.take().or(key_changed(&server, &error));
+                collected.changed = collected.changed.take().or(key_changed(&server, &error));
                 let why = format!("{server}: {error}");
-                heard.why.insert(server, why);
+                collected.why.insert(server, why);
                 return;
             }
         };
-        heard.proved |= key.is_some() && key == self.security().expected;
+        collected.proved |= key.is_some() && key == self.security().expected;
         let why = match answer {
             ServerMsg::Where(found) => match self.evaluate(&server, found, key) {
-                Ok((ClusterMatch::Meant, told)) => {
+                Ok((ClusterMatch::Meant, reply)) => {
                     let rank = |t: &ServerAnswer| {
                         (self.known() == Some(t.found.cluster), t.found.generation, t.found.term)
                     };
-                    if heard.best.as_ref().is_none_or(|best| rank(&told) > rank(best)) {
-                        heard.best = Some(told);
+                    if collected.best.as_ref().is_none_or(|best| rank(&reply) > rank(best)) {
+                        collected.best = Some(reply);
                     }
                     return;
                 }
-                Ok((_, told)) => {
-                    heard.instead.insert(server, told);
+                Ok((_, reply)) => {
+                    collected.instead.insert(server, reply);
                     return;
                 }
                 Err(FindError::Changed(changed)) => {
-                    heard.changed.get_or_insert(changed);
+                    collected.changed.get_or_insert(changed);
                     return;
                 }
                 Err(FindError::NoLeader(why)) => why,
                 Err(FindError::Leaderless(_)) => {
-                    heard.leaderless.get_or_insert_with(|| server.clone());
+                    collected.leaderless.get_or_insert_with(|| server.clone());
                     "the servers have no leader".to_owned()
                 }
                 Err(_) => return,
@@ -151,7 +154,7 @@ impl ServerFinder {
             ServerMsg::Busy { .. } => format!("{server} is busy"),
             _ => format!("{server} gave an unexpected answer"),
         };
-        heard.why.insert(server, why);
+        collected.why.insert(server, why);
     }
 
     /// Checks a server's answer: its key, its cluster, and whether it knows a leader.
@@ -181,8 +184,8 @@ impl ServerFinder {
         }
     }
 
-    fn leader_of(&self, told: ServerAnswer, successor: bool) -> Result<FoundServer, FindError> {
-        let ServerAnswer { server, found, key } = told;
+    fn leader_of(&self, reply: ServerAnswer, successor: bool) -> Result<FoundServer, FindError> {
+        let ServerAnswer { server, found, key } = reply;
         let leader =
             found.leader.ok_or_else(|| FindError::NoLeader("there is no leader".to_owned()))?;
         Ok(FoundServer {
@@ -205,10 +208,10 @@ impl ServerFinder {
     ) -> Result<FoundServer, FindError> {
         let (from, security) = (self.finding.from, self.security());
         let mut lost = None;
-        for (server, told) in instead.into_iter().take(STAND_INS) {
+        for (server, reply) in instead.into_iter().take(STAND_INS) {
             // Any server of the cluster will do, because all of them describe it in the same way.
-            let conn = dial::dial_again(from, &server, (LOOK_UP, WHERE), security);
-            let (welcome, key) = match dial::identify(conn, WHERE).await {
+            let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), security);
+            let (welcome, key) = match dial::identify(conn, QUERY_TIMEOUT).await {
                 Ok(met) => met,
                 Err(error) => {
                     lost = lost.or(Some(FindError::NoLeader(format!("{server}: {error}"))));
@@ -216,7 +219,7 @@ impl ServerFinder {
                 }
             };
             match self.succession(&welcome, key) {
-                Ok(()) => return self.leader_of(told, true),
+                Ok(()) => return self.leader_of(reply, true),
                 Err(stand_in) => {
                     // A description is more useful than an error.
                     if !matches!(lost, Some(FindError::Instead(_))) {

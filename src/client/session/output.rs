@@ -17,7 +17,7 @@ pub enum Output {
     Event(ClientEvent),
     /// Every message up to this send number has its outcome.
     Confirmed(u64),
-    /// The message with this send number was refused for good.
+    /// The message with this send number was refused permanently.
     Refused(u64, Refusal),
     /// The cluster has accepted messages for a room of another one: the first send number, and how
     /// many.
@@ -31,12 +31,7 @@ pub enum Output {
     /// Save the certificate that the cluster issued for the device.
     Certificate(DeviceCertificate),
     /// A server has named its cluster. Check the cluster's key before credentials are sent.
-    Met {
-        /// ID of the cluster.
-        cluster: ClusterId,
-        /// Name of the cluster.
-        name: String,
-    },
+    Met { cluster: ClusterId, name: String },
     /// Remember this cluster and its servers.
     Known(Known),
     /// The server belongs to another cluster than the device: search again for the right one.
@@ -75,9 +70,9 @@ pub enum Output {
 /// Messages for rooms of other clusters, as the server describes them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnplacedMessages {
-    /// Messages that are not placed yet, and refused ones.
+    /// Messages that the other cluster has not appended to their room yet, and refused ones.
     pub outcomes: Vec<OutcomeRun>,
-    /// All messages that are not listed were placed.
+    /// All messages that are not listed were appended.
     pub is_complete: bool,
 }
 

@@ -54,7 +54,7 @@ pub(super) struct Cluster {
     in_room: Vec<Command>,
     changes: u128,
     /// Servers lose commands and are sometimes busy.
-    pub unkind: bool,
+    pub unreliable: bool,
     /// Number of fetches received.
     pub fetches: u64,
     pub out: Vec<ServerMsg>,
@@ -76,7 +76,7 @@ impl Cluster {
             room: ConversationId::default(),
             in_room: Vec::new(),
             changes: 0,
-            unkind: false,
+            unreliable: false,
             fetches: 0,
             out: Vec::new(),
         };
@@ -157,12 +157,12 @@ impl Cluster {
     }
 
     fn take(&mut self, runs: Vec<SendRun>, confirmed: u64, rng: &mut StdRng) {
-        if self.unkind && rng.random_bool(0.05) {
+        if self.unreliable && rng.random_bool(0.05) {
             return self.out.push(ServerMsg::Busy { retry_after_ms: rng.random_range(0..400) });
         }
         for run in runs {
             // A forwarded command may be lost when the leader fails.
-            if self.unkind && rng.random_bool(0.1) {
+            if self.unreliable && rng.random_bool(0.1) {
                 continue;
             }
             self.waiting.push(Command::Send(Send {
@@ -284,7 +284,7 @@ impl Cluster {
             Event::Expected { device: ALICE, next, .. } => self.ack(Vec::new(), Some(next)),
             Event::Opened { conversation } => self.tell_conversation(conversation),
             Event::RoleChanged { room, user } if user == self.alice => {
-                // The messages from the joining on follow.
+                // Messages are pushed from the point where Alice joined.
                 let since = self.alice_in_room(room).map_or(0, |member| member.since);
                 let room = self.state.room(room).unwrap();
                 let info = room_info(room, self.alice, since);

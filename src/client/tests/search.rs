@@ -1,4 +1,4 @@
-//! Searches: each result comes once, whatever the connection does.
+//! Searches: each result arrives once, even across reconnects.
 
 use crate::chat::ids::ConversationId;
 use crate::chat::message::{Body, Run};

@@ -10,9 +10,9 @@ use crate::client::ClientEvent;
 use rand::Rng;
 
 /// Two users write for a while; then everything must arrive.
-fn talk(seed: u64, faults: Faults, unkind: bool) -> Sim {
+fn talk(seed: u64, faults: Faults, unreliable: bool) -> Sim {
     let mut sim = Sim::new(seed, faults);
-    sim.cluster.unkind = unkind;
+    sim.cluster.unreliable = unreliable;
     for _ in 0..600 {
         if sim.rng.random_bool(0.08) {
             let to = target(&mut sim);

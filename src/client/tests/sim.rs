@@ -28,12 +28,12 @@ pub(super) struct Faults {
 }
 
 /// One direction of the link: messages with their arrival times.
-struct Way<T> {
+struct Channel<T> {
     messages: Vec<(u64, T)>,
     last: u64,
 }
 
-impl<T: Clone> Way<T> {
+impl<T: Clone> Channel<T> {
     const fn new() -> Self {
         Self { messages: Vec::new(), last: 0 }
     }
@@ -70,8 +70,8 @@ pub(super) struct Sim {
     pub events: Vec<ClientEvent>,
     pub now: u64,
     pub faults: Faults,
-    up: Way<ClientMsg>,
-    down: Way<ServerMsg>,
+    up: Channel<ClientMsg>,
+    down: Channel<ServerMsg>,
     connected: bool,
     connect_at: u64,
     /// The last sequence number passed on, per conversation, as `--tail` saves it.
@@ -94,8 +94,8 @@ impl Sim {
             events: Vec::new(),
             now: 0,
             faults,
-            up: Way::new(),
-            down: Way::new(),
+            up: Channel::new(),
+            down: Channel::new(),
             connected: false,
             connect_at: 0,
             had: BTreeMap::new(),
@@ -132,7 +132,7 @@ impl Sim {
         assert_eq!(self.outbox.append(to, bodies).unwrap(), first);
     }
 
-    /// Ten milliseconds pass.
+    /// Advances the simulation by 10 ms.
     pub(super) fn step(&mut self) {
         self.now += 10;
         if self.connected && self.rng.random_bool(self.faults.cut) {
@@ -198,8 +198,8 @@ impl Sim {
     fn cut(&mut self) {
         self.session.on_lost();
         self.cluster.disconnect();
-        self.up = Way::new();
-        self.down = Way::new();
+        self.up = Channel::new();
+        self.down = Channel::new();
         self.connected = false;
         self.connect_at = self.now + self.rng.random_range(0..500);
     }
@@ -209,7 +209,7 @@ impl Sim {
         self.cut();
         self.crashed = true;
         let mut outbox = Outbox::memory(true);
-        // As a file would restore it.
+        // Rebuild the outbox as the next process would read it from its file.
         let mut rest = self.outbox.done();
         outbox.settle(rest).unwrap();
         while rest < self.outbox.last() {
@@ -224,7 +224,7 @@ impl Sim {
     /// Ends all faults and reconnects, then runs until everything has arrived.
     pub(super) fn heal(&mut self) {
         self.faults = Faults::default();
-        self.cluster.unkind = false;
+        self.cluster.unreliable = false;
         self.cut();
         let deadline = self.now + 120_000;
         while !self.is_done() {
@@ -236,7 +236,7 @@ impl Sim {
     /// Ends all faults but keeps the connection: timers alone must recover what was lost.
     pub(super) fn calm(&mut self) {
         self.faults = Faults::default();
-        self.cluster.unkind = false;
+        self.cluster.unreliable = false;
         let deadline = self.now + 60_000;
         while self.outbox.pending() > 0 {
             assert!(self.now < deadline, "own messages hang: {}", self.state_of_things());
@@ -283,8 +283,8 @@ impl Sim {
         self.check_messages();
     }
 
-    /// The room's messages come once and in order: all since Alice has joined, and none after she has
-    /// left.
+    /// The room's messages come once and in order: all since Alice has joined, and none after she
+    /// has left.
     pub(super) fn check_room(&self) {
         self.check_outcomes();
         let room = self.cluster.room;

@@ -9,7 +9,7 @@ use crate::chat::refusal::Refusal;
 use crate::client::outbox::Outbox;
 use crate::client::outbox_file::{self, Record};
 use crate::client::send_queue::SendQueue;
-use crate::client::unsent::Placed;
+use crate::client::unsent::RoomOutcome;
 use crate::client::waiting::{LocalId, Recipient, WaitingState, Withdrawal};
 use crate::client::{Outgoing, journal};
 use bytes::Bytes;
@@ -39,7 +39,7 @@ struct Case {
     /// Messages that the cluster has, in order of their numbers.
     committed: Vec<Outgoing>,
     /// Messages on their way to the cluster.
-    flying: Vec<Outgoing>,
+    in_flight: Vec<Outgoing>,
     /// ID, text and recipient of the messages, as they were written.
     written: Vec<(LocalId, String, u64)>,
     withdrawn: BTreeSet<String>,
@@ -52,10 +52,10 @@ impl Case {
         let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
         let queue = SendQueue::new(Outbox::memory(true), None).unwrap();
         let rng = StdRng::seed_from_u64(seed);
-        let (synced, committed, flying, written) = ((0, 0), Vec::new(), Vec::new(), Vec::new());
+        let (synced, committed, in_flight, written) = ((0, 0), Vec::new(), Vec::new(), Vec::new());
         let withdrawn = BTreeSet::new();
         let mut case =
-            Self { rng, dir, queue, synced, committed, flying, written, withdrawn, count: 0 };
+            Self { rng, dir, queue, synced, committed, in_flight, written, withdrawn, count: 0 };
         case.open();
         case
     }
@@ -67,7 +67,7 @@ impl Case {
     fn open(&mut self) {
         let outbox = Outbox::open(&self.path("outbox")).unwrap();
         self.queue = SendQueue::new(outbox, Some(&self.path("unsent"))).unwrap();
-        self.flying.clear();
+        self.in_flight.clear();
         let files = self.files();
         self.synced = (files.unsent.len(), files.outbox.len());
     }
@@ -134,13 +134,13 @@ impl Case {
 
     fn send(&mut self) {
         // The first messages that a process sends are those left by earlier ones.
-        self.flying.extend(self.queue.take(true));
+        self.in_flight.extend(self.queue.take(true));
     }
 
     /// The cluster accepts some of the messages on their way. The client may learn of it.
     fn commit(&mut self) {
-        let upto = self.rng.random_range(0..=self.flying.len());
-        for message in self.flying.drain(..upto) {
+        let upto = self.rng.random_range(0..=self.in_flight.len());
+        for message in self.in_flight.drain(..upto) {
             let next = self.committed.len() as u64 + 1;
             assert!(message.number <= next, "a gap before {}", message.number);
             if message.number == next {
@@ -314,7 +314,7 @@ fn an_edit_fails_where_some_servers_do_not_know_edits() {
     let late = write(&mut case, &edit);
     write(&mut case, &Body::text("hello"));
     case.send();
-    assert_eq!(case.flying.len(), 1, "only the text");
+    assert_eq!(case.in_flight.len(), 1, "only the text");
     let failed = WaitingState::Failed(Refusal::NoEditsYet);
     let waiting = case.queue.waiting();
     let failed = waiting.iter().filter(|message| message.state == failed);
@@ -322,7 +322,7 @@ fn an_edit_fails_where_some_servers_do_not_know_edits() {
     case.queue.set_edits(true);
     assert!(case.queue.retry(early).unwrap());
     case.send();
-    assert_eq!(case.flying.last().map(|message| &message.body), Some(&edit));
+    assert_eq!(case.in_flight.last().map(|message| &message.body), Some(&edit));
 }
 
 #[test]
@@ -358,9 +358,9 @@ fn a_message_for_a_room_elsewhere_is_kept_until_it_has_its_place_or_is_refused()
     case.open();
     assert_eq!(states(&case), [first, first + 1, first + 2].map(accepted));
     case.queue.place(|number| match number - first {
-        0 => Placed::There,
-        1 => Placed::Refused(Refusal::Banned),
-        _ => Placed::Unknown,
+        0 => RoomOutcome::There,
+        1 => RoomOutcome::Refused(Refusal::Banned),
+        _ => RoomOutcome::Unknown,
     });
     let after = [WaitingState::Failed(Refusal::Banned), accepted(first + 2)];
     assert_eq!(states(&case), after);

@@ -17,7 +17,7 @@ use tokio::time::{interval, sleep};
 
 /// Devices of one user.
 const DEVICES: u32 = 100;
-/// Logins in progress: enough for each server to have a password to hash.
+/// Maximum number of concurrent logins: enough for each server to have a password to hash.
 const AT_ONCE: usize = 48;
 /// Users for each value of an address's third byte.
 const USERS_PER_BYTE: u32 = 250;
@@ -153,7 +153,7 @@ async fn all(
 }
 
 /// The address that a user's devices connect from. Servers limit connections per address, and each
-/// of these stands for a machine.
+/// of these simulates one machine.
 fn address(user: u32) -> IpAddr {
     let byte = |number: u32| u8::try_from(number).unwrap_or(u8::MAX);
     let (third, fourth) = (1 + user / USERS_PER_BYTE, 1 + user % USERS_PER_BYTE);

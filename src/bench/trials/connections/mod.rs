@@ -28,7 +28,6 @@ const SAMPLES: u32 = 10;
 const STEADY_TIME: Duration = Duration::from_secs(10);
 const OUTAGE_TIME: Duration = Duration::from_secs(1);
 
-/// What to measure.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub clients: u32,

@@ -40,7 +40,6 @@ pub(crate) struct ConnectionsReport {
 /// The effects of killing a server.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Kill {
-    /// The server's node ID.
     #[serde(rename = "seat")]
     pub node_id: u32,
     /// Clients that were on it.

@@ -31,7 +31,7 @@ impl Received {
 }
 
 /// Receives messages until everything that was sent has arrived, or nothing more arrives. `total`
-/// tells how many were sent.
+/// reports how many were sent.
 pub(super) async fn receive(
     mut person: BenchClient,
     mut total: Receiver<Option<u64>>,

@@ -20,7 +20,6 @@ use tokio::sync::watch as channel;
 use tokio_util::sync::CancellationToken;
 use watch::AckMonitor;
 
-/// What to measure.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     /// How many times the leader is killed.

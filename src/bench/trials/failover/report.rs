@@ -2,7 +2,7 @@
 
 use super::Plan;
 use super::count::Received;
-use super::rounds::{Done, Kill};
+use super::rounds::{Kill, RoundResults};
 use super::watch::DisruptionTimes;
 use crate::bench::figures::{ms_at, ns_to_ms, secured};
 use crate::bench::trials::numbers::nearest_rank;
@@ -67,9 +67,7 @@ pub(crate) struct FailoverReport {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Times {
     pub rounds: usize,
-    /// Median.
     pub median_ms: f64,
-    /// 90th percentile.
     pub p90_ms: f64,
     pub longest_ms: f64,
     /// All times, in order of the rounds.
@@ -105,7 +103,7 @@ fn ms(time: Duration) -> f64 {
 
 /// The measurements behind a [`FailoverReport`].
 pub(super) struct Measured {
-    pub rounds: Done,
+    pub rounds: RoundResults,
     /// Messages acknowledged.
     pub sent: u64,
     /// The receiver's counts.

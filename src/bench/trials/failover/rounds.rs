@@ -26,7 +26,7 @@ pub(super) struct Kill {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Done {
+pub(super) struct RoundResults {
     /// Rounds in which the leader was killed.
     pub kills: Vec<Kill>,
     /// The interruptions by leadership transfers.
@@ -38,10 +38,10 @@ pub(super) async fn run(
     plan: &Plan,
     control: &mut dyn ClusterControl,
     watch: &AckMonitor,
-) -> anyhow::Result<Done> {
+) -> anyhow::Result<RoundResults> {
     let rounds = u64::from(plan.kills) + u64::from(plan.planned);
     let mut progress = Progress::new(plan.progress, rounds, "rounds done");
-    let mut done = Done::default();
+    let mut done = RoundResults::default();
     for round in 1..=plan.kills {
         done.kills.push(kill(plan, control, watch).await?);
         progress.update(round.into());

@@ -161,7 +161,7 @@ async fn receive(
     }
     ensure!(got == messages, "{}: {got} messages instead of {messages}", person.name);
     let BenchClient { client, node_id, mut events, .. } = person;
-    // A client whose events wait stops reading from its server.
+    // Drain the events, or the client stops reading from its server.
     tokio::spawn(async move { while events.recv().await.is_some() {} });
     Ok(Reader { client, node_id, conversations: last.into_iter().collect() })
 }

@@ -29,7 +29,6 @@ const SETTLE_MILLION: Duration = Duration::from_secs(30);
 /// How often the servers' memory is sampled.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What to measure.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     /// Messages to store before the second measurement; at least 10.
@@ -150,7 +149,7 @@ impl PeakMemory {
 
     fn see(&self, now: &[u64]) {
         let mut highest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // Ignores incomplete samples: without one server the others would shift.
+        // Ignores incomplete samples: with a server missing, the indices of the others would shift.
         if highest.len() < now.len() {
             highest.resize(now.len(), 0);
         }

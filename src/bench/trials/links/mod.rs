@@ -26,7 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub(crate) struct Cluster {
     /// The name by which the other clusters know it.
     pub name: String,
-    /// How to find it.
     pub finding: Finding,
 }
 

@@ -17,14 +17,13 @@ use futures::future::try_join_all;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// Members of each small room. Every client is in one, and in a room of all.
+/// Members of each small room. Every client is in one, and in one room with all clients.
 const MEMBERS: usize = 10;
 /// One of this many clients is writing.
 const PER_WRITER: usize = 10;
 /// Each second, one in this many clients goes offline, and returns a second later.
 const PER_CHANGE: usize = 100;
 
-/// What to measure.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub clients: u32,
@@ -38,7 +37,7 @@ pub(crate) struct Plan {
 }
 
 /// A connected client.
-struct Person {
+struct PresenceClient {
     client: Client,
     /// The client's small room.
     room: ConversationId,
@@ -47,7 +46,7 @@ struct Person {
 /// Runs the job: first without presence changes, then with them.
 ///
 /// # Errors
-/// The servers have no rooms, clients cannot log in, or the servers give no metrics.
+/// The servers do not support rooms, clients cannot log in, or the servers give no metrics.
 pub(crate) async fn run(
     plan: &Plan,
     control: &mut dyn ClusterControl,
@@ -71,13 +70,13 @@ pub(crate) async fn run(
 }
 
 /// Logs in all clients, puts them into their rooms, and waits until they know who is online.
-async fn enter(plan: &Plan) -> anyhow::Result<Vec<Person>> {
+async fn enter(plan: &Plan) -> anyhow::Result<Vec<PresenceClient>> {
     let tag = rand::random::<u32>();
     let accounts = (0..plan.clients).map(|n| account(format!("bench-{tag:08x}-{n}")));
     let idle_clients = log_in_all(&plan.finding, accounts.collect(), plan.progress).await?;
     let mut clients = Vec::new();
     for BenchClient { client, mut events, .. } in idle_clients {
-        // A client whose events wait stops reading from its server.
+        // Drain the events, or the client stops reading from its server.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         clients.push(client);
     }
@@ -93,7 +92,7 @@ async fn enter(plan: &Plan) -> anyhow::Result<Vec<Person>> {
         let joining = members.iter().map(|client| async move {
             client.join_room(hall).await?;
             let room = client.join_room(name).await?;
-            anyhow::Ok(Person { client: client.clone(), room })
+            anyhow::Ok(PresenceClient { client: client.clone(), room })
         });
         people.extend(try_join_all(joining).await?);
         joined.update(people.len() as u64);
@@ -110,8 +109,8 @@ async fn enter(plan: &Plan) -> anyhow::Result<Vec<Person>> {
     Ok(people)
 }
 
-/// Waits until the client knows that the others in its small room are online, and how many are in
-/// the room of all.
+/// Waits until the client knows that the others in its small room are online, and how many are
+/// online in the room with all clients.
 async fn knows(client: &Client, others: usize, all: u32) -> anyhow::Result<()> {
     let is_small = all as usize <= limits::ROOM_SHARED_MARKERS;
     let knows = |presence: &Presence| {
@@ -127,14 +126,14 @@ async fn knows(client: &Client, others: usize, all: u32) -> anyhow::Result<()> {
 async fn measure(
     plan: &Plan,
     control: &mut dyn ClusterControl,
-    people: &[Person],
+    people: &[PresenceClient],
     busy: bool,
 ) -> anyhow::Result<Traffic> {
     let what = if busy { "seconds with changes" } else { "seconds without changes" };
     let mut progress = Progress::new(plan.progress, plan.seconds, what);
     let (before, begin) = (sent(control).await?, Instant::now());
     let changes = people.len().div_ceil(PER_CHANGE);
-    let mut gone: Vec<&Person> = Vec::new();
+    let mut gone: Vec<&PresenceClient> = Vec::new();
     for second in 1..=plan.seconds {
         if busy {
             people.iter().step_by(PER_WRITER).for_each(|person| person.client.writing(person.room));
@@ -151,7 +150,7 @@ async fn measure(
     Ok(Traffic::between(before, after, took, plan.clients))
 }
 
-fn show(person: &Person, visible: bool) {
+fn show(person: &PresenceClient, visible: bool) {
     person.client.set_presence(PresenceSettings { visible, others: true });
 }
 

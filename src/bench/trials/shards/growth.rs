@@ -22,7 +22,7 @@ pub(crate) struct Traffic {
     pub baseline: Duration,
 }
 
-/// `history_bytes` is the size of one whole copy.
+/// Adds the server and measures the move. `history_bytes` is the size of one whole copy.
 pub(super) async fn run(
     cluster: &mut Cluster<'_>,
     Traffic { rate, baseline }: Traffic,

@@ -93,11 +93,11 @@ pub(crate) struct Growth {
     pub moved_bytes: u64,
     pub share_slots: f64,
     pub moved_slots: u32,
-    /// Seconds from the order until every server held what was planned.
+    /// Seconds from adding the server until every server held what was planned.
     pub move_s: f64,
     /// Messages sent per second.
     pub rate: u32,
-    /// The time from being due to being acknowledged, before the order.
+    /// The time from being due to being acknowledged, before the server was added.
     pub before: Latency,
     /// The same during the move.
     pub during: Latency,

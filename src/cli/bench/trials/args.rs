@@ -8,7 +8,7 @@ pub enum TrialArgs {
     /// Many idle clients: their memory, and how fast they reconnect when one server is killed, and
     /// then another; needs 1.5 times as many open files as clients (`ulimit -n`)
     Connections(ConnectionsArgs),
-    /// Who is online and who is writing: bytes a second to tell all clients, and between the
+    /// Presence traffic (who is online, who is writing): bytes per second to clients and between
     /// servers
     Presence(PresenceArgs),
     /// Several linked clusters: one sender, and one receiver in each other cluster
@@ -32,7 +32,7 @@ pub struct ConnectionsArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u64).range(1..=86_400))]
     pub idle: u64,
     #[command(flatten)]
-    pub own: OwnArgs,
+    pub own: OwnServersArgs,
     /// Exit with 1 if the servers together use more than this many bytes of memory per idle client
     #[arg(long, value_name = "BYTES", value_parser = value_parser!(u64).range(1..))]
     pub max_client_bytes: Option<u64>,
@@ -53,7 +53,7 @@ pub struct PresenceArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = value_parser!(u64).range(1..=86_400))]
     pub seconds: u64,
     #[command(flatten)]
-    pub own: OwnArgs,
+    pub own: OwnServersArgs,
     /// Exit with 1 if a client is sent more than this many bytes a second while others come, go and
     /// write
     #[arg(long, value_name = "BYTES", value_parser = bound)]
@@ -80,7 +80,7 @@ pub struct LinksArgs {
 #[derive(Clone, Debug, Args)]
 pub struct FailoverArgs {
     #[command(flatten)]
-    pub own: OwnArgs,
+    pub own: OwnServersArgs,
     /// How often to kill the leader, as `kill -9` does
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u32).range(..=10_000))]
     pub rounds: u32,
@@ -113,7 +113,7 @@ pub struct FailoverArgs {
 #[derive(Clone, Debug, Args)]
 pub struct HistoryArgs {
     #[command(flatten)]
-    pub own: OwnArgs,
+    pub own: OwnServersArgs,
     /// Number of messages to store; a tenth of them go to one conversation
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(100..))]
     pub stored: u64,
@@ -197,7 +197,7 @@ pub struct ShardsArgs {
 
 /// Options of benchmarks that always start their own servers.
 #[derive(Clone, Debug, Args)]
-pub struct OwnArgs {
+pub struct OwnServersArgs {
     /// Number of servers to start
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u32).range(3..=9))]
     pub servers: u32,

@@ -74,7 +74,7 @@ async fn order(nodes: PathBuf, wanted: &Value) -> anyhow::Result<()> {
     }
 }
 
-/// Repeats an order that is refused while a server is behind.
+/// Retries an admin command, which is refused until the server has caught up.
 async fn order_until_done(servers: &mut Servers, wanted: &Value) -> anyhow::Result<()> {
     let begin = Instant::now();
     loop {

@@ -14,8 +14,8 @@ use crate::client::security::Security;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
-    ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnArgs, PresenceArgs, ShardsArgs,
-    TrialArgs,
+    ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
+    ShardsArgs, TrialArgs,
 };
 use std::time::Duration;
 
@@ -80,7 +80,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
     let start = async |copies| {
         let capacities = (1..).zip(shards::CAPACITIES).collect();
         let layout = Layout { capacities, copies: Some(copies), ..Layout::default() };
-        let own = OwnArgs { servers, insecure_plain: args.insecure_plain };
+        let own = OwnServersArgs { servers, insecure_plain: args.insecure_plain };
         let (servers, finding) = start_cluster_as(&own, layout).await?;
         let plan = history::Plan {
             stored: args.stored,
@@ -169,11 +169,14 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
 
 /// Starts servers with the embedded store and an admin port. Dropping them stops them and removes
 /// their data.
-async fn start_cluster(args: &OwnArgs) -> anyhow::Result<(Servers, Finding)> {
+async fn start_cluster(args: &OwnServersArgs) -> anyhow::Result<(Servers, Finding)> {
     start_cluster_as(args, Layout::default()).await
 }
 
-async fn start_cluster_as(args: &OwnArgs, layout: Layout) -> anyhow::Result<(Servers, Finding)> {
+async fn start_cluster_as(
+    args: &OwnServersArgs,
+    layout: Layout,
+) -> anyhow::Result<(Servers, Finding)> {
     let (cluster, plain) = (CLUSTER.to_owned(), args.insecure_plain);
     let layout = Layout { cluster, plain, admin: true, ..layout };
     let stores = vec![StoreUrl::Embedded; args.servers as usize];
