@@ -8,7 +8,7 @@ use crate::config::chat_settings::ChatSettings;
 use crate::ui::chat::ChatOptions;
 use crate::ui::chat::layout::Panes;
 use crate::ui::chat::lines::Reading;
-use crate::ui::chat::notify::{Notifications, Way, When};
+use crate::ui::chat::notify::{Notifications, NotifyMethod, When};
 use crate::ui::chat::settings::{Clock, PresenceChoice, Settings};
 use crate::ui::keymap::Keymap;
 use crate::ui::theme::Theme;
@@ -34,7 +34,7 @@ fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError
     let usual = Notifications::default();
     let theme = note(&mut wrong, own.get("theme", theme));
     let notifications = Notifications {
-        via: note(&mut wrong, own.get("notify.via", Way::list)).unwrap_or(usual.via),
+        via: note(&mut wrong, own.get("notify.via", NotifyMethod::list)).unwrap_or(usual.via),
         when: note(&mut wrong, own.get("notify.when", When::parse)).unwrap_or(usual.when),
         preview: note(&mut wrong, own.switch("notify.preview")).unwrap_or(usual.preview),
     };
@@ -121,7 +121,7 @@ mod tests {
         let options = chat_options(&args(&file, &[])).unwrap();
         assert_eq!(options.settings.theme.as_deref(), Some("dark"));
         assert_eq!(options.settings.clock, Clock::new("12h").unwrap());
-        assert_eq!(options.settings.notifications.via, [Way::Bell]);
+        assert_eq!(options.settings.notifications.via, [NotifyMethod::Bell]);
         assert_eq!(options.settings.reading, Reading { folds: false, ..Reading::default() });
         assert_eq!(options.settings.panes, Panes { bare: false, no_list: true });
         assert_eq!(options.settings.presence, PresenceChoice { me: Some(false), others: None });
