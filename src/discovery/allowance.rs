@@ -66,8 +66,8 @@ impl Allowance {
         true
     }
 
-    /// The bucket of a network. If there are too many, replaces the one with the most answers left,
-    /// which loses least. The overall limit applies in any case.
+    /// The bucket of a network. If too many networks are tracked, replaces the fullest bucket,
+    /// which differs least from a new one. The overall limit applies in any case.
     fn network(&mut self, to: Ipv4Addr, now: Instant) -> Option<&mut Bucket> {
         let [a, b, c, _] = to.octets();
         let key = [a, b, c];

@@ -38,9 +38,9 @@ pub(crate) struct Announcement {
     pub keys: Option<Arc<NodeKeys>>,
 }
 
-/// Answers questions on UDP `port` until `shutdown`. Calls `told` for every question; `None` means
-/// that this server must not answer. Several servers on one machine share the port, because a
-/// broadcast reaches every socket that is bound to it.
+/// Answers questions on UDP `port` until `shutdown`. Calls `announcement` for every question;
+/// `None` means that this server must not answer. Several servers on one machine share the port,
+/// because a broadcast reaches every socket that is bound to it.
 pub(crate) async fn run(
     port: u16,
     told: impl Fn() -> Option<Announcement> + Send + Sync,

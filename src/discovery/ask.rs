@@ -10,7 +10,7 @@ use tokio::time::{Instant, interval_at, timeout_at};
 
 /// Reaches all servers on this machine only.
 const THIS_MACHINE: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 255);
-/// How often the question is repeated, because datagrams get lost and leaders may just be elected.
+/// How often the question is repeated: datagrams get lost, and a leader may be elected meanwhile.
 const REPEAT: Duration = Duration::from_millis(150);
 /// Maximum number of answers kept; far more than a network has clusters.
 const ANSWERS: usize = 64;
@@ -59,8 +59,9 @@ pub(crate) enum AnswerUse {
 }
 
 /// Sends the question to `targets` and returns the answers in the order of arrival, one for each
-/// cluster, signer and leader. Returns at once when `judge` takes an answer, which is then the last
-/// one. Fails only if the question could not be sent to any target.
+/// cluster, signer and leader. Returns at once when `judge` returns [`AnswerUse::Take`]; that
+/// answer is then the last one. Fails if the question could not be sent to any target, or if the
+/// socket fails.
 pub(crate) async fn ask(
     targets: &[SocketAddr],
     purpose: Purpose,

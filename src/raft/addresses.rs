@@ -69,7 +69,7 @@ pub(super) fn address_differences<'a>(
             )
         } else {
             format!(
-                "server {node_id} is at {noted} in the cluster's membership, which counts, but at \
+                "server {node_id} is at {noted} in the cluster's membership, which is used, but at \
                  {there} in nodes.conf: correct that file, or, if it is right, run {}",
                 correct(&file.host)
             )

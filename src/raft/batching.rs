@@ -1,5 +1,5 @@
 //! Batches queued items into log entries. A follower forwards the same queue to the leader. No
-//! timer delays a batch: it takes whatever is queued when the log is free.
+//! timer delays a batch: it gets whatever is queued when the next entry can be written.
 
 use super::context::{Leader, NodeContext};
 use super::peers::{CallError, Mesh};
@@ -210,9 +210,10 @@ async fn forwarded(mesh: Mesh, node_id: u32, payload: Bytes) -> Result<bool, Cal
     decode_taken(answer).map_err(|_| CallError::Lost)
 }
 
-/// Retries until the items are accepted, for as long as that server leads. This server may know of
-/// an election before the new leader does, which accepts nothing until then. Dropping the items
-/// would delay them: their submitters know the new leader, too, and do not retry soon.
+/// Retries until the items are accepted, for as long as that server leads. This server may learn
+/// the result of an election before the new leader does, which accepts nothing until then. Dropping
+/// the items would delay them: their submitters see no further change of leader, so they do not
+/// retry soon.
 async fn retry_while_leading<F: Future<Output = Result<bool, CallError>>>(
     leads: impl Fn() -> bool,
     mut ask: impl FnMut() -> F,

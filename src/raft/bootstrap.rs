@@ -12,9 +12,9 @@ pub enum Founders {
     /// A majority of `nodes.conf`, if it names no `cluster_id`.
     #[default]
     Majority,
-    /// All servers of `nodes.conf` together, so that none of them can have data.
+    /// Only all servers of `nodes.conf` together, which proves that none of them has data.
     All,
-    /// Nobody: the cluster exists, because this server had data of it.
+    /// Nobody: this server once had data of the cluster, so the cluster exists.
     Nobody,
 }
 

@@ -1,7 +1,7 @@
 //! The time that the leader writes into entries. The log's time never goes back, so one wrong clock
-//! must not set it. A clock counts if a majority of the voters' clocks agrees with it, or, without
-//! such a majority, once it has been steady for [`STEADY_AFTER`]. Until then the time continues
-//! from the last trusted one. Pure.
+//! must not set it. A clock is trusted if a majority of the voters' clocks agrees with it, or,
+//! without such a majority, once it has been steady for [`STEADY_AFTER`]. Until then the time
+//! continues from the last trusted one. Pure.
 
 use crate::limits::CLOCK_JUMP;
 use std::time::Duration;
@@ -9,8 +9,8 @@ use std::time::Duration;
 /// Clocks that differ by at most this many milliseconds agree. It is more than the error of asking
 /// another server for its time.
 const TOLERANCE_MS: i64 = 2_000;
-/// A clock that no majority confirms is believed after it has been steady for this long. The time
-/// is enough to notice and correct a wrong clock at start.
+/// A clock that no majority confirms is trusted after it has been steady for this long, which
+/// leaves time to notice and correct a wrong clock at start.
 const STEADY_AFTER: Duration = Duration::from_secs(10);
 /// After a start, a single server's clock may be this many milliseconds ahead of the log, because
 /// the server may have been off for a weekend or a holiday. This also limits the harm of a wrong
@@ -70,7 +70,7 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// Takes a reading and returns the time. Call it about every second, or no clock can prove to
+    /// Returns the trusted time for a reading. Call it about every second, or no clock can prove to
     /// be steady.
     pub(super) fn trusted_time(&mut self, reading: &ClockReading) -> TrustedTime {
         let ClockReading { steady, wall, .. } = *reading;

@@ -11,11 +11,12 @@ use std::time::{Duration, Instant};
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Deadline for building a snapshot. If it takes longer, nothing is purged.
 const BUILD_TIME: Duration = Duration::from_secs(120);
-/// Least time between snapshots that are built only to purge removed messages.
+/// Minimum time between snapshots that are built only to purge removed messages from the log.
 const DISCARD_PAUSE: Duration = Duration::from_secs(60);
 
 impl Node {
-    /// Purges no entry after this index, until it is changed.
+    /// Keeps the entries after `index` from being purged, until the next call. `None` lifts the
+    /// limit.
     pub(crate) fn keep_log_after(&self, index: Option<u64>) {
         self.inner.ctx.log_size.keep_after(index);
     }
@@ -58,7 +59,7 @@ impl Purge {
     async fn advance(&mut self, ctx: &NodeContext, raft: &Raft) {
         let upto = self.wanted.min(ctx.log_size.purge_limit());
         if upto > self.done && raft.trigger().purge_log(upto).await.is_ok() {
-            tracing::debug!(upto, "the log is purged");
+            tracing::debug!(upto, "purging the log");
             self.done = upto;
         }
     }
@@ -77,8 +78,8 @@ async fn built(raft: &Raft, index: u64) -> bool {
     tokio::time::timeout(BUILD_TIME, wait).await.unwrap_or(false)
 }
 
-/// The last index to purge. Keeps half a threshold of bytes and, on the leader, what a connected
-/// follower still needs, unless that follower lacks more than a threshold.
+/// The last index to purge. Keeps half of `RaftConfig::snapshot_log_bytes` and, on the leader, what
+/// a connected follower still needs, unless it lacks more than the whole of that size.
 fn purge_upto(ctx: &NodeContext, raft: &Raft) -> Option<u64> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();

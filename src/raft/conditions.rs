@@ -20,7 +20,8 @@ const MAX_AGE_MS: i64 = 3_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Delay before a leader retries a failed leadership transfer.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
-/// Bytes of entries that a follower accepts although its disk is full: what Raft itself writes.
+/// Bytes of batches per request that a follower accepts although its disk is full. Raft's own
+/// entries have no batches, so they always pass.
 pub(super) const FULL_DISK_BYTES: usize = 1024;
 
 /// The last report of another server.

@@ -28,7 +28,7 @@ use tokio::sync::{Notify, watch};
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
-/// A leader may lead for this long after a majority has answered: three heartbeats.
+/// Leader lease, counted from the last acknowledgement by a majority: three heartbeats.
 pub(super) const LEASE: Duration = Duration::from_millis(1500);
 
 /// A server that was removed from the cluster stays connected for this long.
@@ -85,7 +85,7 @@ pub(super) struct NodeContext {
     draining: AtomicBool,
     transferred_term: AtomicU64,
     membership_since: Mutex<Instant>,
-    /// The format that this leader is about to begin; 0: none.
+    /// The format that this leader is about to propose; 0: none.
     next_format: AtomicU32,
 }
 
@@ -166,7 +166,7 @@ impl NodeContext {
         self.raft.get()
     }
 
-    /// Sets openraft's handle, once it runs. Only the first call counts.
+    /// Sets openraft's handle, once it runs. Later calls have no effect.
     pub(super) fn set_raft(&self, raft: Raft) {
         drop(self.raft.set(raft));
         self.running.send_replace(true);
@@ -304,7 +304,7 @@ impl NodeContext {
         *self.membership_since.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
-    /// When the connections to removed servers end. Until then these may hear of their removal.
+    /// When the connections to removed servers end. Until then they can learn of their removal.
     pub(super) fn removed_peer_deadline(&self) -> Instant {
         *self.membership_since.lock().unwrap_or_else(PoisonError::into_inner) + REMOVED_PEER_TIME
     }
@@ -359,8 +359,8 @@ impl NodeContext {
         newest.and_then(|id| all.get(&id)).copied().unwrap_or_default()
     }
 
-    /// Remembers the data directories of connected peers, the first one under each Raft ID: only
-    /// that one can have kept what was promised under the ID. Forgotten when the process ends.
+    /// Remembers the first data directory seen under each Raft ID: only that one can hold the votes
+    /// and entries acknowledged under the ID. Kept in memory only.
     pub(super) fn note_peers<'a>(&self, peers: impl Iterator<Item = &'a PeerHello>) {
         let mut met = self.seen_peers.lock().unwrap_or_else(PoisonError::into_inner);
         for hello in peers.filter(|hello| !hello.rejoin) {
@@ -379,13 +379,13 @@ impl NodeContext {
         Some(met.incarnation)
     }
 
-    /// The format that every connected server must know: that of the state, or the next one if this
-    /// leader is about to begin it.
+    /// The format that every connected server must support: that of the state, or the next one if
+    /// this leader is about to propose it.
     pub(super) fn needed_format(&self) -> u32 {
         self.applied.facts().format.max(self.next_format.load(Ordering::Relaxed))
     }
 
-    /// Sets the format that this leader is about to begin; 0: none.
+    /// Sets the format that this leader is about to propose; 0: none.
     pub(super) fn set_next_format(&self, format: u32) {
         self.next_format.store(format, Ordering::Relaxed);
     }
@@ -425,8 +425,8 @@ impl NodeContext {
 
     /// The effective membership, committed or not.
     pub(super) fn membership(&self) -> Option<Arc<RaftStoredMembership>> {
-        // Reads the same watch that `handshake::review` waits for, because others may lag behind
-        // it.
+        // Reads the watch channel that `handshake::review` waits on, because openraft's other
+        // channels may lag behind it.
         let metrics = self.raft()?.server_metrics();
         let membership = Arc::clone(&metrics.borrow_watched().membership_config);
         Some(membership)

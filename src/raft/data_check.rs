@@ -10,7 +10,7 @@ use crate::wire::peer::{PeerHello, REJOIN_HINT};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// After this time the connected servers decide: the others may be gone for good.
+/// After this time the connected servers decide: the others may never come back.
 const REACHABLE_QUORUM_WAIT: Duration = Duration::from_secs(3);
 
 /// What the connected servers imply about this node's data.
@@ -20,8 +20,8 @@ enum DataOwner {
     Foreign(ClusterId),
     /// The data belongs to the other servers' cluster.
     Ours,
-    /// Only servers that doubt their own data agree. A server that is not connected yet may know
-    /// better.
+    /// The data is accepted only by servers whose own data is in doubt. A server that is not
+    /// connected yet may still refuse it.
     Perhaps,
     /// No connected server has data.
     Unknown,
@@ -44,7 +44,8 @@ pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
         match verdict {
             DataOwner::Foreign(theirs) => {
                 let text = format!(
-                    "the other servers belong to cluster {theirs}, the data here does not: {REJOIN_HINT}"
+                    "the other servers belong to cluster {theirs}, but the data here does not: \
+                     {REJOIN_HINT}"
                 );
                 ctx.stop.stop(StopReason::Refused(text));
                 return std::future::pending().await;
@@ -63,8 +64,8 @@ pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
         && own != named
     {
         let text = format!(
-            "the data here and on the other servers is of cluster {own}: correct `cluster_id` \
-             in nodes.conf, which says {named}"
+            "the data here and on the other servers belongs to cluster {own}: correct \
+             `cluster_id` in nodes.conf, which says {named}"
         );
         ctx.stop.stop(StopReason::NotOurs(text));
         return std::future::pending().await;
@@ -78,7 +79,7 @@ fn data_owner(
     others: usize,
     peers: &BTreeMap<u32, PeerHello>,
 ) -> DataOwner {
-    // A server without data cannot tell.
+    // A server without data knows nothing about the cluster.
     let with_data = || peers.values().filter(|hello| !hello.pristine && !hello.rejoin);
     let foreign = with_data().filter_map(|hello| hello.cluster).find(|theirs| Some(*theirs) != own);
     match foreign {

@@ -12,7 +12,7 @@ const JITTER: Duration = Duration::from_millis(10);
 /// campaign at the same moment each vote for themselves, and nobody is elected. The random part
 /// lets one of them go first the next time.
 pub(super) const RETRY: Duration = Duration::from_millis(250);
-/// Lost elections double that delay up to this many times, because elections take longer on slow
+/// Lost elections double [`RETRY`] up to this many times, because elections take longer on slow
 /// disks.
 const DOUBLED: u32 = 3;
 
@@ -64,7 +64,7 @@ pub(super) struct Elections {
     allowed: bool,
     next: Option<Instant>,
     voted: Option<(u64, u64)>,
-    /// Terms in which this node has voted for itself since there was a leader.
+    /// Number of terms in which this node has voted for itself since there last was a leader.
     rounds: u32,
 }
 

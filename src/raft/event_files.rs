@@ -98,8 +98,8 @@ impl EventFiles {
                 events.extend(lines.filter_map(EventLine::event));
             }
         }
-        // IDs are made from the time and rise. One that is far ahead would push all later ones
-        // ahead, too.
+        // Drops old events, and those whose ID is far in the future. IDs are derived from the time
+        // and must rise, so such an ID would push all later ones ahead, too.
         events.retain(|event| event.at_ms.saturating_add(longest) >= now_ms);
         events.retain(|event| event.id / 1000 <= now_ms.saturating_add(longest));
         events.sort_by_key(|event| event.id);

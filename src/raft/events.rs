@@ -32,7 +32,6 @@ struct EventLog {
     refused: BTreeMap<Cause, u64>,
 }
 
-/// Builds an event.
 #[derive(Debug)]
 pub(super) struct EventBuilder {
     event: NodeEvent,
@@ -77,13 +76,13 @@ impl EventBuilder {
         self
     }
 
-    /// Marks the new leader as the one before, heard again.
+    /// Marks the event as the return of the same leader after a silence.
     pub(super) const fn same_leader(mut self) -> Self {
         self.event.same_leader = true;
         self
     }
 
-    /// Whether a new leader is announced.
+    /// Whether the event announces a new leader.
     pub(super) const fn is_new_leader(&self) -> bool {
         matches!(self.event.kind, EventKind::Elected | EventKind::NewLeader)
     }
@@ -222,7 +221,7 @@ impl EventLog {
     }
 }
 
-/// Why a vote was refused, as far as the answer tells; `None` if it was granted.
+/// Why a vote was refused, as far as the answer shows; `None` if it was granted.
 pub(super) fn refusal_cause(ask: &AskVote, answer: &VoteAnswer) -> Option<Cause> {
     if answer.granted {
         None

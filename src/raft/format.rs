@@ -34,7 +34,7 @@ pub(super) async fn raise(ctx: Arc<NodeContext>, item: Bytes, submit: Proposals)
         }
         if ctx.needed_format() < wanted {
             // From now on, servers that do not know the format are refused. The next round checks
-            // the members again, since one may have been admitted just now.
+            // the members again, since one may have just been admitted.
             ctx.set_next_format(wanted);
             if let Some(mesh) = ctx.mesh() {
                 mesh.recheck();

@@ -1,5 +1,5 @@
-//! Makes this node's hello, and decides which servers it refuses: those whose data directory was
-//! emptied, copied or set back. Also decides when live connections are judged again.
+//! Builds this node's hello, and decides which servers it refuses: those whose data directory was
+//! emptied, copied or rolled back. Also decides when live connections are checked again.
 
 use super::addresses;
 use super::bootstrap;
@@ -36,8 +36,8 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
             max: wire::PEER_VERSION,
             features: PRESENCE | REQUESTS,
             format: config.format,
-            // The data may belong to another cluster. Without the ID, the others judge it by the
-            // rest of the hello.
+            // A node whose data is in doubt sends no cluster ID, since the data may belong to
+            // another cluster. The others then check only the rest of the hello.
             cluster: cluster.filter(|_| !ctx.is_doubted()),
             generation,
             node_id: config.node_id,
@@ -85,8 +85,8 @@ pub(super) fn accept(ctx: &Arc<NodeContext>) -> Accept {
     })
 }
 
-/// Checks that the other server knows the format of the state. If not, it would have another state
-/// than the rest of the cluster.
+/// Checks that the other server knows the format of the state. Otherwise its state would diverge
+/// from that of the cluster.
 fn knows_format(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     let needed = ctx.needed_format();
     if theirs.format.max(1) >= needed {
@@ -133,7 +133,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
     let Some(membership) = ctx.membership() else { return Ok(()) };
     let node_id = theirs.node_id;
     if let Some(member) = membership.get_node(&theirs.raft_id) {
-        // Until the membership has an incarnation, the first one that was seen counts.
+        // Until the membership records an incarnation, the first one that was seen is expected.
         return match member.incarnation.or_else(|| ctx.seen_peers(theirs.raft_id)) {
             Some(known) if known != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
                 "the data directory of server {node_id} is not the one that it joined the cluster \
@@ -152,18 +152,18 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
             "server {node_id} was replaced by a newer data directory than this one: {REJOIN_HINT}"
         )));
     }
-    // Only the leader is sure: others may not know of a newly added member yet.
+    // Only the leader refuses here: followers may not know of a newly added member yet.
     if ctx.leader() == Leader::ThisNode && Instant::now() >= ctx.removed_peer_deadline() {
         return Err(HelloRefusal::stale_data(format!(
-            "server {node_id} is no member any more; to make it one again, {REJOIN_HINT}"
+            "server {node_id} is no longer a member; to add it again, {REJOIN_HINT}"
         )));
     }
     Ok(())
 }
 
-/// Has live connections judged again whenever the membership changes, and remembers the data
-/// directories of the servers that connected, for as long as the node runs.
-/// `lifecycle::propose_founding` does the same when the cluster's ID is known.
+/// Rechecks live connections whenever the membership changes, and remembers the data directories of
+/// the servers that connect, for as long as the node runs. `lifecycle::propose_founding` rechecks
+/// them once the cluster's ID is known.
 pub(super) async fn review(ctx: Arc<NodeContext>) {
     let Some(mesh) = ctx.mesh() else { return };
     let Some(raft) = ctx.wait_for_raft().await else { return };
@@ -174,8 +174,8 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
     let mut known = others();
     let mut told = BTreeSet::new();
     loop {
-        // Only once there is a membership: before that a server has promised nothing, and may come
-        // back with another data directory.
+        // Peers are remembered only once there is a membership. Before that a server has
+        // acknowledged nothing, and may come back with another data directory.
         let membership = *metrics.borrow_watched().membership_config.log_id();
         if membership.is_some() {
             ctx.note_peers(peers.borrow_and_update().values());
@@ -185,8 +185,8 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
             before = membership;
             ctx.note_membership();
             judged = false;
-            // Removed servers stay in the list for a while, so that they are told of it when they
-            // connect.
+            // Removed servers stay in the list for a while, so that they learn of their removal
+            // when they connect.
             let now = others();
             known.retain(|old| now.iter().all(|node| node.node_id != old.node_id));
             known.extend(now);
@@ -220,13 +220,13 @@ fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusa
     }
     if !ctx.store.holds() {
         // Another process may own the data by now, and have acknowledged those entries.
-        return Err("this process may no longer be the one that has the data".into());
+        return Err("another process may have taken over this server's data".into());
     }
     let text = format!(
         "this server had acknowledged log entry {} to server {}, but its data directory ends at \
-         {last}, so it was set back: {REJOIN_HINT}",
+         {last}, so it was rolled back: {REJOIN_HINT}",
         theirs.acknowledged, theirs.node_id
     );
     ctx.stop.stop(StopReason::Refused(text));
-    Err("the data directory of this server was set back".into())
+    Err("the data directory of this server was rolled back".into())
 }

@@ -1,5 +1,5 @@
 //! Handles requests of other servers: passes them to openraft, to the queue of proposals or to the
-//! reader.
+//! quorum reader.
 
 use super::batching::Proposals;
 use super::conditions::{self, Conditions};
@@ -43,7 +43,7 @@ pub(super) struct Inbound {
     peer_waiting: Arc<Notify>,
 }
 
-/// Why a request gets no answer. The other server runs into its deadline, as if this one were down.
+/// Why a request gets no answer. The other server's call times out, as if this one were down.
 enum NoReply {
     NotReady,
     Malformed(WireError),
@@ -120,8 +120,8 @@ impl Inbound {
         if !matches!(answer, AppendAnswer::HigherVote(_)) {
             self.ctx.note_leader_heard();
         }
-        // Committed entries can never be truncated, so only these may be held against this node if
-        // it lacks them later.
+        // Only committed entries are recorded as acknowledged, because uncommitted ones may still
+        // be truncated.
         if let (AppendAnswer::Success, Some(last), Some(commit)) = (&answer, last, commit) {
             self.ctx.store.note_acknowledged(from, last.index.min(commit.index));
         }
@@ -289,7 +289,7 @@ impl Handler for Inbound {
                 None
             }
             Err(NoReply::Taken) => {
-                tracing::debug!(from, ?kind, "no answer: another process may have the data");
+                tracing::debug!(from, ?kind, "no answer: another process may own the data");
                 None
             }
             Err(NoReply::NotReady | NoReply::Stopped) => None,

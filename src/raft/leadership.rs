@@ -12,7 +12,7 @@ const RECENT: Duration = Duration::from_secs(15 * 60);
 /// At most this many recent changes are counted.
 const MOST_RECENT: usize = 256;
 
-/// Facts that the status does not have.
+/// Inputs that [`NodeStatus`] does not have.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeaderFacts {
     /// The clock, in milliseconds of UNIX time.
@@ -25,7 +25,7 @@ pub(super) struct LeaderFacts {
     pub campaigned: Option<Cause>,
 }
 
-/// Follows who leads.
+/// Tracks changes of the leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderHistory {
     /// The last leader and its term.
@@ -42,12 +42,13 @@ pub(super) struct LeaderHistory {
 }
 
 impl LeaderHistory {
-    /// Notes that the leadership of this term is being transferred, which is the cause of its loss.
+    /// Notes that the leadership of this term is being transferred, so that its end is reported as
+    /// a transfer.
     pub(super) const fn note_transfer(&mut self, term: u64) {
         self.transferred_term = Some(term);
     }
 
-    /// Takes a new status, and returns the events to record and the statistics.
+    /// Processes a new status. Returns the events to record and the statistics.
     pub(super) fn on_status(
         &mut self,
         own: u32,

@@ -81,7 +81,7 @@ pub(super) fn connect(
 }
 
 /// Waits until there is a cluster to belong to. A node without data founds one with the others, or
-/// hears of an existing one. A node with data has one already.
+/// learns of an existing one. Returns at once if the node has data.
 ///
 /// # Errors
 /// The store failed.
@@ -97,8 +97,8 @@ pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Resul
             tracing::info!("the cluster is founded when all servers in nodes.conf are connected");
         }
         Founders::Nobody => tracing::warn!(
-            "no data here, though the cluster exists: no new one is founded. `rustchat serve \
-             --rejoin` fetches everything from the other servers; where none has any data, \
+            "the cluster exists, but this server has no data: no new cluster is founded. `rustchat \
+             serve --rejoin` fetches everything from the other servers; if none has any data, \
              `rustchat serve --new` on all of them starts a new, empty cluster"
         ),
     }
@@ -262,8 +262,8 @@ fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
     }
 }
 
-/// Proposes the item that founds the cluster, once this node leads a cluster without an ID. When
-/// the ID is known, saves it, and has the other servers judged by it. A node that belongs to
+/// Proposes the items that found the cluster, once this node leads a cluster without an ID. When
+/// the ID is known, saves it and rechecks the connected servers against it. A node that belongs to
 /// another cluster stops.
 pub(super) async fn propose_founding(
     ctx: Arc<NodeContext>,
@@ -308,7 +308,7 @@ pub(super) async fn propose_founding(
     }
 }
 
-/// Stops the node when another server refuses its data directory for good.
+/// Stops the node when another server refuses its data directory as stale.
 pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
     let mut refusals = mesh.refusals();
     loop {

@@ -22,7 +22,7 @@ struct LogSizeInner {
     total: u64,
     /// `total` when the last snapshot was begun.
     snapshot: u64,
-    /// The entries up to this index shall be purged, however short the log is.
+    /// The entries up to this index are to be purged, however short the log is.
     unwanted: u64,
     /// The entries after this index must not be purged.
     kept_after: Option<u64>,

@@ -215,7 +215,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         let on_durable = move |result: Result<(), StoreError>| {
             drop(running);
             match result {
-                // It is not known whether the entries are stored, so openraft is told nothing.
+                // Whether the entries are stored is unknown, so openraft's callback is not called.
                 Err(error @ StoreError::Unavailable(_)) => drop(stop.stop_for_store(error)),
                 result => callback.io_completed(result.map_err(|e| stop.stop_for_store(e))),
             }

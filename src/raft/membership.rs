@@ -130,7 +130,7 @@ impl MembershipTask {
                 tracing::debug!(%error, seat = node_id, "server {node_id} was not admitted");
                 AdmitAnswer::NotNow("the membership cannot change at this moment".into())
             }
-            Err(_) => AdmitAnswer::NotNow("the change of the membership takes long".into()),
+            Err(_) => AdmitAnswer::NotNow("the membership change was not committed in time".into()),
         }
     }
 
@@ -140,12 +140,12 @@ impl MembershipTask {
         }
         let Some(raft) = self.ctx.raft() else { return };
         let Some((change, retain)) = self.due(raft) else { return };
-        tracing::debug!(%change, "the membership changes");
+        tracing::debug!(%change, "changing the membership");
         let changed = raft.change_membership(change, retain);
         match tokio::time::timeout(CHANGE_TIME, changed).await {
             Ok(Ok(_)) => {}
             Ok(Err(error)) => tracing::warn!(%error, "the membership was not changed"),
-            Err(_) => tracing::warn!("the change of the membership takes long"),
+            Err(_) => tracing::warn!("the membership change was not committed in time"),
         }
     }
 
@@ -211,7 +211,8 @@ enum NextId {
     Known(u64),
     /// An administrator added this member, and no server has used it yet.
     Kept(u64),
-    /// The next, unused ID of this node. `held`: an administrator promotes it.
+    /// The next unused Raft ID of this node. `held`: it stays a learner until an administrator
+    /// promotes it.
     New { id: u64, held: bool },
 }
 
@@ -231,10 +232,10 @@ fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId
     }
 }
 
-/// The g of a Raft ID for a node ID that has no members. It may have had some: Raft IDs are never
-/// reused, but the log does not remember removed members. So g is the time in milliseconds since
-/// 1970, which `--rejoin`, counting up by one, never reaches. It is also higher than the g of every
-/// member.
+/// The factor g of a Raft ID (node ID + 1000 · g) for a node ID without members. It may have had
+/// some, and Raft IDs must never be reused, but the log does not remember removed members. So g is
+/// the UNIX time in milliseconds, which `--rejoin`, counting up by one, never reaches. It is also
+/// higher than the g of every member.
 pub(super) fn generation(members: &BTreeMap<u64, Member>, now_ms: u64) -> u64 {
     let newest = members.keys().map(|id| id / 1000).max().unwrap_or(0);
     now_ms.max(newest + 1)

@@ -54,7 +54,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     }
 
     /// Heartbeats use the control lane, ahead of all entries. openraft sends both with
-    /// `stream_append`, so only the client tells them apart.
+    /// `stream_append`, so they can only be distinguished by the client that sends them.
     async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Peer {
         Peer { kind: MessageKind::Heartbeat, ..self.new_client(target, node).await }
     }

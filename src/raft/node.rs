@@ -178,7 +178,8 @@ impl Node {
         }
     }
 
-    /// Whether all members are connected and know this program's format, so that it begins soon.
+    /// Whether all members are connected and know this program's format, so that the state is soon
+    /// raised to it.
     pub(crate) fn all_know_format(&self) -> bool {
         self.inner.ctx.all_know_format(self.inner.ctx.config.format)
     }
@@ -199,8 +200,8 @@ impl Node {
         self.inner.status.clone()
     }
 
-    /// How long entries took to become durable here lately. Merges ten seconds of values, so call
-    /// it on demand, not with every change.
+    /// How long entries recently took to become durable here. Merges ten seconds of values, so call
+    /// it on demand, not with every change of the status.
     #[must_use]
     pub(crate) fn syncs(&self) -> TimingSummary {
         self.inner.ctx.syncs.summary()
@@ -219,7 +220,7 @@ impl Node {
         self.inner.beats.clone()
     }
 
-    /// The events that are kept, a bounded number, oldest first.
+    /// All stored events, oldest first. Their number is bounded.
     #[must_use]
     pub(crate) fn events(&self) -> Vec<NodeEvent> {
         self.inner.ctx.events.all()
@@ -238,7 +239,7 @@ impl Node {
         self.inner.ctx.events.note(EventBuilder::new(term, kind).granted(well).text(text));
     }
 
-    /// Whether `nodes.conf` names the cluster's id.
+    /// Whether `nodes.conf` names the cluster's ID.
     #[must_use]
     pub(crate) fn knows_cluster_id(&self) -> bool {
         self.inner.ctx.config.cluster.is_some()
@@ -350,7 +351,7 @@ impl NodeInner {
         std::future::pending::<()>().await;
     }
 
-    /// Gets a Raft ID, then reconnects under it. `stop` has the reason of a failure.
+    /// Gets a Raft ID, then reconnects under it. After a failure, the stop signal has the reason.
     async fn rejoin(
         &self,
         handler: &Arc<dyn Handler>,

@@ -83,7 +83,7 @@ pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAn
         let left = left.intersection(&view.voters).count();
         if 2 * left <= view.voters.len() {
             return OrderAnswer::Refused(format!(
-                "without server {node_id} {left} of {} voters are up: there would be no majority",
+                "without server {node_id}, {left} of {} voters are up: there would be no majority",
                 view.voters.len()
             ));
         }
@@ -108,13 +108,13 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
     match settled_leader(ctx).await {
         Leader::ThisNode => {}
         Leader::Other(node_id) => return OrderAnswer::Leader(node_id),
-        Leader::Electing => return OrderAnswer::NotNow("the leader was elected just now".into()),
+        Leader::Electing => return OrderAnswer::NotNow("the leader has only just been elected: try again".into()),
         Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
     }
     let (Some(raft), Some(view)) = (ctx.raft(), MembershipView::of(ctx)) else {
         return OrderAnswer::NotNow("this server has not started yet".into());
     };
-    let dry = |text: String| OrderAnswer::Done(format!("it would be done: {text}"));
+    let dry = |text: String| OrderAnswer::Done(format!("dry run, nothing was changed: {text}"));
     match ordered.order {
         Order::Add(member) => match view.may_add(&member) {
             Err(why) => OrderAnswer::Refused(why),
@@ -139,7 +139,8 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
             Ok((ids, voters)) if ordered.dry_run => {
                 dry(view.majority_text(&voters, ids.first().copied().unwrap_or_default()))
             }
-            // This node is the leader to be removed: the next leader does it.
+            // The member to remove is this leader: it transfers leadership, and the next leader
+            // removes it.
             Ok((ids, _)) if ids.contains(&view.own) => {
                 match transferred(ctx, raft, None).await {
                     Ok((node_id, _)) => OrderAnswer::Leader(node_id),
@@ -154,14 +155,14 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
         },
         Order::Transfer(node_id) => match view.may_lead(node_id) {
             Err(why) => OrderAnswer::Refused(why),
-            Ok(_) if ordered.dry_run => dry("leadership moves".into()),
+            Ok(_) if ordered.dry_run => dry("leadership would move".into()),
             Ok(to) => transfer(ctx, raft, to).await,
         },
-        Order::Drain(..) => OrderAnswer::Refused("a drain goes to the server itself".into()),
+        Order::Drain(..) => OrderAnswer::Refused("a drain must be sent to the server that it concerns".into()),
     }
 }
 
-/// The leader. A new one gets a moment to apply its first entry.
+/// The leader, after waiting briefly for a new one to apply its first entry.
 async fn settled_leader(ctx: &NodeContext) -> Leader {
     let until = Instant::now() + NEW_LEADER_WAIT;
     loop {
@@ -268,7 +269,7 @@ impl MembershipView {
         }
         if let Some(old) = self.members.values().rfind(|other| other.node_id == node_id) {
             return Err(format!(
-                "there is a server {node_id} already, at {}; if it has moved, or another machine \
+                "server {node_id} already exists, at {}; if it has moved, or another machine \
                  takes its place, run `rustchat member address {node_id} {}`",
                 place(&old.host, old.peer),
                 member.host
@@ -316,7 +317,7 @@ impl MembershipView {
         let id = self.raft_ids_of(node_id).into_iter().max();
         let id = id.ok_or_else(|| format!("there is no server {node_id}; add it first"))?;
         if self.voters.contains(&id) {
-            return Err(format!("server {node_id} votes already"));
+            return Err(format!("server {node_id} is already a voter"));
         }
         if !self.live.contains(&id) {
             return Err(format!(
@@ -350,7 +351,7 @@ impl MembershipView {
         let live = left.intersection(&self.live).count();
         if left != self.voters && 2 * live <= left.len() {
             return Err(format!(
-                "without server {node_id} {live} of {} voters are up: there would be no majority",
+                "without server {node_id}, {live} of {} voters are up: there would be no majority",
                 left.len()
             ));
         }
@@ -366,7 +367,7 @@ impl MembershipView {
         let id = self.raft_ids_of(node_id).into_iter().find(|id| self.voters.contains(id));
         let id = id.ok_or_else(|| format!("server {node_id} is not a voter"))?;
         if id == self.own {
-            return Err(format!("server {node_id} leads already"));
+            return Err(format!("server {node_id} is already the leader"));
         }
         if !self.live.contains(&id) {
             return Err(format!("server {node_id} is not connected"));

@@ -80,9 +80,9 @@ impl PipelineState {
         match &result {
             Ok(taken) if *taken == last => {
                 self.taken = true;
-                // Skipped: openraft would also match this answer to the next request, and take the
-                // server's acknowledgement for more recent than it is. The next answer reports the
-                // same log position.
+                // Skipped: openraft would also match this answer to the next request, and consider
+                // the follower's acknowledgement more recent than it is. The next answer reports
+                // the same log position.
                 if repeated.load(Ordering::Relaxed) {
                     return Some(None);
                 }

@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, oneshot};
 
 /// Requests of a topic that wait for its receiver. Further ones wait in their connections.
 const QUEUE: usize = 32;
-/// Begins every answer, because an empty one declines the request.
+/// The prefix of every answer, because an empty payload means that the request was declined.
 const ANSWERED: &[u8] = &[1];
 
 /// Decides the lane of a request, and which task receives it.
@@ -68,7 +68,7 @@ impl RequestInbox {
         self.receivers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for the receiver's answer, and returns it as it is sent.
+    /// Waits for the receiver's answer, and returns it in its wire form.
     pub(super) async fn handle(&self, kind: MessageKind, payload: Bytes) -> Bytes {
         let receiver = self.lock().get(&kind).cloned();
         let (reply, answer) = oneshot::channel();

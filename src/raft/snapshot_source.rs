@@ -36,7 +36,8 @@ pub(crate) struct OutgoingSnapshot {
 /// History up to a checkpoint, in the order of [`Store::export`].
 #[async_trait]
 pub(crate) trait HistoryPages: Send {
-    /// Called first. The receiver has applied this log index, and needs the rows behind `after`.
+    /// Called first. The receiver has applied the log up to `applied`, and needs the rows that
+    /// follow `after`.
     async fn start(&mut self, applied: u64, after: Option<ExportPlace>) -> Result<(), SourceError>;
 
     /// The next page; `None` after the last.
@@ -73,13 +74,15 @@ impl HistoryPages for StoredHistory {
 }
 
 impl Node {
-    /// Only the first call counts. Before it, the node sends no snapshot of a sharded history.
+    /// Later calls have no effect. Until the first one, the node sends no snapshot of a sharded
+    /// history.
     pub(crate) fn set_snapshot_source(&self, source: Box<dyn SnapshotSource>) {
         drop(self.inner.ctx.snapshot_source.set(source));
     }
 
-    /// Transfers leadership to a voter that can send what this node cannot. Unlike an order, it
-    /// needs no committed entry of this term, which may depend on the member that is behind.
+    /// Transfers leadership to a voter that has history which this node cannot send. Unlike an
+    /// order, this needs no committed entry of this term: committing one may need the member that
+    /// waits for the snapshot.
     pub(crate) async fn yield_to(&self, node_id: u32) {
         let ctx = &self.inner.ctx;
         let to = ctx.live().into_iter().find(|id| node_id_of(*id) == node_id);

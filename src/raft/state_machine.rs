@@ -98,7 +98,8 @@ impl StateMachine {
         Arc::clone(&self.applied)
     }
 
-    /// Waits for a write in progress. After [`StopSignal::end`] no other write follows it.
+    /// Resolves when the write in progress, if any, has ended. After [`StopSignal::end`] no other
+    /// write follows it.
     pub(super) fn quiet(&self) -> impl Future<Output = ()> + Send + use<> {
         let machine = Arc::clone(&self.machine);
         async move { drop(machine.lock().await) }

@@ -51,7 +51,8 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
 fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
     let mut metrics = ctx.raft().map(|raft| raft.metrics());
     let peers = ctx.mesh().map(|mesh| mesh.peers());
-    // openraft clones a receiver that nobody reads, so this one begins with an unseen value.
+    // openraft hands out clones of a receiver that nobody reads, so a clone starts with an unseen
+    // value. Mark it as seen.
     if let Some(metrics) = &mut metrics {
         drop(metrics.borrow_and_update());
     }
@@ -255,8 +256,8 @@ fn note_members(ctx: &NodeContext, before: &[MemberView], now: &NodeStatus) {
     }
 }
 
-/// The leader remembers which committed entries the other servers acknowledged, to tell them if
-/// they come back with fewer.
+/// On the leader, records which committed entries the other servers have acknowledged, to detect a
+/// server that comes back with fewer.
 fn note_acknowledged(ctx: &NodeContext) {
     let Some(raft) = ctx.raft() else { return };
     let metrics = raft.metrics();

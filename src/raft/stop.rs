@@ -1,6 +1,6 @@
-//! The signal to stop the node. The first reason counts. If the store is unavailable, leadership is
-//! transferred first: openraft cannot do that after it has seen an error, so errors are held back
-//! until then.
+//! The signal to stop the node. Only the first reason is kept. If the store is unavailable,
+//! leadership is transferred first: openraft cannot do that after it has seen an error, so errors
+//! are held back until then.
 
 use super::types::StopReason;
 use crate::store::StoreError;
@@ -70,7 +70,7 @@ impl StopSignal {
         }
     }
 
-    /// Lets openraft end, because leadership was transferred if possible. Nothing is written after
+    /// Lets openraft end, after leadership was transferred if possible. Nothing is written after
     /// this.
     pub(super) fn end(&self) {
         self.ended.send_replace(true);

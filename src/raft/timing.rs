@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 /// How many seconds of values are kept.
 const WINDOW: u64 = 10;
-/// The longest duration that is recorded as such, in microseconds: ten minutes.
+/// The longest duration that can be recorded, in microseconds: ten minutes.
 const LONGEST: u64 = 600_000_000;
 
 /// Recent durations, for the status.

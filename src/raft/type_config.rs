@@ -76,8 +76,9 @@ pub(super) fn plain_vote(vote: &RaftVote) -> Vote {
     Vote { term: vote.leader_id.term, node: vote.leader_id.voted_for, committed: vote.committed }
 }
 
-/// To openraft's membership, in which a member's Raft ID is only the key. openraft rejects a voter
-/// that is not a member, so such a voter gets an empty, unreachable member, and this cannot fail.
+/// Converts to openraft's membership, which has a member's Raft ID only as the key. openraft
+/// rejects a voter that is not a member, so such a voter gets an empty, unreachable member, and the
+/// conversion cannot fail.
 pub(super) fn membership(m: &Membership) -> RaftMembership {
     let configs: Vec<BTreeSet<u64>> =
         m.configs.iter().map(|ids| ids.iter().copied().collect()).collect();

@@ -27,7 +27,7 @@ pub enum StopReason {
     /// The disk failed: exit code 74.
     #[error("{0}")]
     Disk(String),
-    /// The disk holds less than what was acknowledged, or something else: exit code 65.
+    /// The disk holds less than was acknowledged, or different data: exit code 65.
     #[error("{0}")]
     Corrupt(String),
     /// The data directory belongs to another process, cluster or node: exit code 78.

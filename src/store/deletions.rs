@@ -1,7 +1,7 @@
 //! Removes the content of deleted messages. A deletion is a message itself, so every store finds it
-//! in the history that it is given, from the log or from a snapshot. The deleted message may stand
-//! in rows of any earlier entry: in the history, in its edits, and in exports to another cluster.
-//! The result for a row never depends on whether the store holds another message's row.
+//! in the history that it is given, from the log or from a snapshot. The deleted content may be in
+//! rows of any earlier entry: in the history, in its edits, and in exports to another cluster. The
+//! result for a row never depends on whether the store holds another message's row.
 
 mod draft;
 
@@ -39,7 +39,8 @@ pub(super) struct Change {
     pub in_room: bool,
     /// The message that is edited or deleted.
     pub message: MessageId,
-    /// Retention's cut in the conversation when the change was committed; 0 in stored rows.
+    /// The seq up to which retention had removed the conversation when the change was committed; 0
+    /// if the change was read from stored rows.
     pub removed_upto: u64,
 }
 
@@ -50,8 +51,8 @@ impl Change {
         self.conversation == conversation && (self.in_room || self.sender == author)
     }
 
-    /// Whether this deletion removes the text of an edit. One that retention has cut off does not,
-    /// since only some servers still have it.
+    /// Whether this deletion removes the text of an edit. A deletion that retention removed before
+    /// the edit was committed does not, since only some servers still have it.
     #[must_use]
     pub(super) fn covers(&self, edit: &Self) -> bool {
         self.message == edit.message
@@ -126,7 +127,7 @@ pub(super) fn changes_in_rows(rows: &[Row]) -> Result<Vec<Change>, StoreError> {
     Ok(all)
 }
 
-/// The rows by which ordered tables find these edits and deletions.
+/// The index rows by which table-based stores find these edits and deletions.
 pub(super) fn index_rows(changes: &[Change]) -> impl Iterator<Item = Row> + '_ {
     changes.iter().filter_map(|change| {
         let value = match change.kind {
@@ -139,8 +140,8 @@ pub(super) fn index_rows(changes: &[Change]) -> impl Iterator<Item = Row> + '_ {
     })
 }
 
-/// The rows by which ordered tables find messages that were written for rooms of another cluster,
-/// in the exports to it.
+/// The index rows by which table-based stores find the exports of messages that were written for
+/// rooms of another cluster.
 fn written_rows(link: LinkNumber, first: u64, items: &[Export]) -> Vec<Row> {
     let conversation = ConversationId::of_link(link);
     let mut rows = Vec::new();
@@ -155,7 +156,7 @@ fn written_rows(link: LinkNumber, first: u64, items: &[Export]) -> Vec<Row> {
     rows
 }
 
-/// The same for encoded rows of exports.
+/// Like [`written_rows`], for encoded rows of exports.
 ///
 /// # Errors
 /// `Corrupt` if a row cannot be read.
@@ -188,7 +189,7 @@ async fn stored_deletions(
     Ok(all)
 }
 
-/// Removes the content that the store has deletions for from rows that were read earlier.
+/// Removes from copied rows the content of messages that this store has deletions for.
 ///
 /// # Errors
 /// The store cannot be read.
@@ -235,8 +236,8 @@ pub(super) struct Cleared {
     pub places: BTreeSet<u64>,
 }
 
-/// Returns what ordered tables write for a commit: its rows, without the content that they delete,
-/// and the earlier rows that change.
+/// Returns what table-based stores write for a commit: its rows, without the content that they
+/// delete, and the earlier rows that change.
 ///
 /// # Errors
 /// The store cannot be read.
@@ -283,8 +284,8 @@ pub(super) async fn carry_out(
     Ok((rows, cleared.into_values().collect()))
 }
 
-/// Returns the earlier rows that change by the deletions in a snapshot, and because messages for
-/// rooms of other clusters were `removed`.
+/// Returns the earlier rows that change because of the deletions in a snapshot, or because
+/// retention has `removed` messages that were written for rooms of other clusters.
 ///
 /// # Errors
 /// The store cannot be read.
@@ -316,7 +317,7 @@ pub(super) async fn cleared_exports(
     draft.finish().await
 }
 
-/// Replaces deleted messages by what is left of them.
+/// Replaces deleted messages with placeholders.
 pub(super) fn clear_runs(runs: &mut [Run], is_deleted: impl Fn(MessageId) -> bool) {
     for run in runs {
         let first = run.id(0);
@@ -328,9 +329,9 @@ pub(super) fn clear_runs(runs: &mut [Run], is_deleted: impl Fn(MessageId) -> boo
     }
 }
 
-/// Replaces deleted messages in exports by what is left of them, by their device and number.
-/// `before` is the chain hash before the exports; the hashes after them stay as they are. Returns
-/// the offsets of the exports that change.
+/// Replaces deleted messages in exports with placeholders; `is_deleted` gets their device and
+/// number. `before` is the chain hash before the exports; the hashes after them stay as they are.
+/// Returns the offsets of the exports that change.
 pub(super) fn clear_exported(
     before: ChainHash,
     items: &mut [Export],

@@ -1,4 +1,4 @@
-//! Lets searches find edited messages by their last text. An edit has a place of its own in the
+//! Lets searches find edited messages by their last text. An edit has a seq of its own in the
 //! history, but people look for the message that it changes.
 
 use super::tables::unreadable;
@@ -9,18 +9,20 @@ use crate::wire::probe::Probe;
 use crate::wire::stored;
 use std::collections::BTreeSet;
 
-/// The place of an edit in the history. Also that of a message for a room of another cluster in the
-/// exports to it: then `conversation` stands for that cluster, and `seq` is the export's position.
+/// Where an edit or a deletion is in the history. For a message that was written for a room of
+/// another cluster: where it is in the exports. Then `conversation` represents that cluster, and
+/// `seq` is the export's position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EditPlace {
-    /// The message that is edited, or written for that room.
+    /// The message that is edited, deleted, or written for that room.
     pub message: MessageId,
     pub conversation: ConversationId,
     pub seq: u64,
 }
 
-/// Replaces what [`Store::find`] has found by messages with their last texts, if these match, too.
-/// An edit is replaced by its message, which may have an earlier seq than all others.
+/// Replaces the results of [`Store::find`] with the messages' last texts, and drops those that then
+/// no longer match. An edit is replaced with its message, which may have an earlier seq than all
+/// other results.
 ///
 /// # Errors
 /// The store cannot be read.
@@ -38,7 +40,8 @@ pub(crate) async fn with_last_texts(
     for run in found {
         let id = subject(&run);
         if !edited.contains(&id) {
-            // A client of version 0.1.0 may have sent something else of this kind.
+            // Drops edits that are not indexed: a client of version 0.1.0 may have sent any body
+            // with that kind.
             all.extend(Some(run).filter(|run| !is_edit(run)));
         } else if seen.insert(id) {
             let edits = edits.iter().filter(|edit| edit.message == id);

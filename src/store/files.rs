@@ -19,8 +19,8 @@ struct FileError {
     error: io::Error,
 }
 
-/// Adds operation and path to an error, unless it has them already; `deed` as in "cannot open
-/// PATH".
+/// Adds operation and path to an error, unless it has them already. `action` is a verb, such as
+/// "open" in "cannot open PATH".
 pub(crate) fn attempt(action: &'static str, path: &Path, error: io::Error) -> io::Error {
     if attempt_of(&error).is_some() {
         return error;
@@ -118,7 +118,7 @@ pub(super) fn tighten(dir: &Path) -> io::Result<()> {
 }
 
 fn tighten_tree(path: &Path) -> io::Result<()> {
-    let about = fs::symlink_metadata(path).map_err(|error| attempt("look at", path, error))?;
+    let about = fs::symlink_metadata(path).map_err(|error| attempt("inspect", path, error))?;
     if about.is_symlink() {
         return Ok(());
     }

@@ -1,4 +1,4 @@
-//! A decoded row of the history, and the rows of the indexes that come and go with it.
+//! A decoded row of the history, and the index rows that are written and removed with it.
 
 use super::record::{Row, Table};
 use super::tables::unreadable;
@@ -42,7 +42,7 @@ impl HistoryRow {
         slots.touches(self.conversation, (self.first, self.last))
     }
 
-    /// The row's key, and those by which it is found: by its entry, by send numbers, and by the
+    /// The keys of the row and of its index rows: by log entry, by send numbers, and by the
     /// messages that it changes.
     pub(super) fn keys(&self) -> Vec<(Table, Bytes)> {
         let mut keys = vec![
@@ -60,7 +60,8 @@ impl HistoryRow {
         keys
     }
 
-    /// The rows with these keys. That of the history index is last, since it promises the others.
+    /// The row and its index rows. The row of the history index comes last, because its presence
+    /// implies that of the others.
     pub(super) fn encode(self) -> Vec<Row> {
         let Self { index, conversation, runs, .. } = self;
         let mut rows: Vec<Row> = deletions::index_rows(&deletions::changes(&runs)).collect();

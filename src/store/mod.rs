@@ -58,7 +58,7 @@ pub enum StoreError {
     // Not marked as the error's source: its text would be printed twice.
     #[error("{disk}{0}", disk = files::verdict(.0))]
     Io(std::io::Error),
-    /// The store holds less than this node acknowledged, or something else: the node must not vote
+    /// The store holds less than this node acknowledged, or different data: the node must not vote
     /// (exit code 65) and is restored with `serve --rejoin`.
     #[error("{0}")]
     Corrupt(String),
@@ -83,7 +83,7 @@ pub struct Matches {
     pub runs: Vec<Run>,
     /// All messages from this seq on were searched.
     pub from: u64,
-    /// Earlier messages were not committed after this time, in milliseconds of UNIX time.
+    /// No message before `from` was committed later than this time, in milliseconds of UNIX time.
     pub at_ms: u64,
 }
 
@@ -145,8 +145,8 @@ pub trait Store: Send + Sync + 'static {
     /// `rows` are the encoded `writes`, in the same order; each backend uses the form that suits
     /// it.
     ///
-    /// Messages that are deleted by these rows lose their content, with their edits and exports,
-    /// also in rows of earlier entries.
+    /// Deletions in these rows remove the content of their messages, and of the edits and exports
+    /// of those, in rows of earlier entries too.
     async fn commit(
         &self,
         checkpoint: Checkpoint,
@@ -172,8 +172,8 @@ pub trait Store: Send + Sync + 'static {
         max_bytes: usize,
     ) -> Result<Vec<(u64, Bytes)>, StoreError>;
 
-    /// Finds the messages and edits between these seqs, both included, that match. If they have
-    /// more than `max_bytes`, only the newest part of the range is searched (at least one message).
+    /// Finds the matching messages and edits between these seqs, both included. If the matches
+    /// exceed `max_bytes`, only the newest part of the range is searched (at least one message).
     /// May block the calling thread while it reads: use one of low priority.
     async fn find(
         &self,
@@ -201,8 +201,8 @@ pub trait Store: Send + Sync + 'static {
         number: u64,
     ) -> Result<Option<SentIndex>, StoreError>;
 
-    /// Finds the edits of these messages, in any order, and the exports by which they were written
-    /// for rooms of other clusters.
+    /// Finds the edits of these messages, in any order. For messages that were written for rooms of
+    /// other clusters, also finds their exports.
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError>;
 
     /// Finds the deletions of these messages, in any order. Fastest for consecutive messages.
@@ -233,27 +233,29 @@ pub trait Store: Send + Sync + 'static {
     async fn import(&self, rows: Vec<Row>) -> Result<(), StoreError>;
 
     /// Replaces the small state with `state` and the checkpoint with `checkpoint`, and makes the
-    /// imported history visible: atomically and durably. What that deletes loses its content in the
-    /// earlier history, too.
+    /// imported history visible: atomically and durably. Deletions in the imported history also
+    /// clear content in the earlier history.
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError>;
 
     fn upkeep(&self) -> &Upkeep;
 
-    /// Writes history of entries up to the checkpoint, with the rows of its indexes. Visible and
+    /// Stores copied history of entries up to the checkpoint, with its index rows. Visible and
     /// durable on return.
     async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError>;
 
-    /// Removes messages that a durable state has cut off or released. Idempotent.
+    /// Removes messages that retention has removed, or whose slots this server has released. The
+    /// state that says so must be durable. Idempotent.
     async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
 
-    /// Gives the space of removed messages back, unless the backend does so by itself. May take
-    /// as long as reading the whole history. Returns false if the disk is too full for it.
+    /// Frees the disk space of removed messages, unless the backend does so by itself. May take as
+    /// long as reading the whole history. Returns false if the disk is too full for it.
     async fn reclaim(&self) -> Result<bool, StoreError> {
         Ok(true)
     }
 
-    /// Like [`Store::reclaim`], but leaves no old version of a row in any file of this machine, and
-    /// lets a purge up to the present last entry delete every file that has entries now.
+    /// Like [`Store::reclaim`], but leaves no old version of a row in any file of this machine.
+    /// Also closes the open log file, so that a purge up to the current last entry deletes every
+    /// file that has entries now.
     async fn scrub(&self) -> Result<bool, StoreError> {
         Ok(true)
     }
@@ -302,7 +304,7 @@ fn follows(bounds: LogBounds, entries: &[LogEntry]) -> Result<(), StoreError> {
         let fits =
             last.is_none_or(|last| entry.id.index == last.index + 1 && entry.id.term >= last.term);
         if !fits {
-            let message = format!("entry {:?} does not follow on {last:?}", entry.id);
+            let message = format!("entry {:?} does not follow {last:?}", entry.id);
             return Err(StoreError::Io(std::io::Error::other(message)));
         }
         last = Some(entry.id);

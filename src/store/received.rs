@@ -42,8 +42,9 @@ impl Received {
     }
 }
 
-/// Messages for rooms of other clusters that are pending in the store but not in the new state, if
-/// retention may have removed them meanwhile. No row would lead to their exports.
+/// Messages for rooms of other clusters that still wait for their seq in the store, but not in the
+/// new state, and that retention may have removed meanwhile. No history row would lead to their
+/// exports.
 async fn placed_and_cut(store: &dyn Store, state: &[Row]) -> Result<Vec<MessageId>, StoreError> {
     let is_cut_copy = |row| {
         matches!(stored::write_of(row), Ok(Write::Room(room))

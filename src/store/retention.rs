@@ -1,5 +1,5 @@
 //! Removes the messages that retention has cut off. Each server does this in the background, so a
-//! store may have any of them, or none. The state alone says which messages exist.
+//! store may still have some of them. Only the state says which messages exist.
 
 use super::deletions::{self, Cleared};
 use super::history_row::HistoryRow;
@@ -19,13 +19,13 @@ use tokio::sync::{Mutex, MutexGuard, OwnedRwLockReadGuard, RwLock, RwLockWriteGu
 /// Messages and bytes that are removed at a time: edits and deletions wait meanwhile.
 const STEP_MESSAGES: u64 = 1024;
 const STEP_BYTES: usize = 512 << 10;
-/// Fewer, because the exports of each entry are looked up.
+/// Messages per step if they may be exported: fewer, because each entry's exports are looked up.
 const STEP_EXPORTED: u64 = 128;
 
 /// While this is held, no message is removed from the store.
 pub type HistoryPin = OwnedRwLockReadGuard<()>;
 
-/// Keeps the removal of messages apart from the other users of a store's old rows.
+/// Locks that keep the removal of messages from overlapping with other uses of old rows.
 #[derive(Debug, Default)]
 pub struct Upkeep {
     pins: Arc<RwLock<()>>,
@@ -34,12 +34,13 @@ pub struct Upkeep {
     installs: AtomicU64,
     /// Conversations that got copied rows since the last sweep.
     adopted: std::sync::Mutex<BTreeSet<ConversationId>>,
-    /// Since when removed messages wait in the store, in milliseconds of UNIX time; 0: none do.
+    /// Since when messages have been waiting for their removal, in milliseconds of UNIX time; 0 if
+    /// none are.
     pub(crate) behind_since_ms: AtomicU64,
 }
 
 impl Upkeep {
-    /// Keeps the history complete for a state that is read after this call.
+    /// Stops removals, so that the history stays complete for a state that is read after this call.
     pub async fn pin(&self) -> HistoryPin {
         Arc::clone(&self.pins).read_owned().await
     }
@@ -77,7 +78,7 @@ impl Upkeep {
     }
 }
 
-/// The seqs that a removal covers. In a database they may also have parts of rows.
+/// The seqs that a removal covers. In a database they may include incomplete rows.
 #[derive(Debug)]
 #[cfg_attr(not(feature = "mongodb"), expect(dead_code, reason = "tables remove by key"))]
 pub(super) enum Extent {
@@ -87,7 +88,7 @@ pub(super) enum Extent {
     Spans { conversation: ConversationId, spans: Vec<(u64, u64)>, applied: u64 },
 }
 
-/// Messages of a conversation, as [`Store::remove`] takes them.
+/// The messages of a conversation that [`Store::remove`] removes.
 #[derive(Debug)]
 pub struct Removal {
     #[cfg_attr(not(feature = "mongodb"), expect(dead_code, reason = "tables remove by key"))]
@@ -122,8 +123,8 @@ impl Removals {
     }
 
     /// Strips a row of everything that depends on the progress of the removal, including the texts
-    /// of edits, whose message may be gone. Exports are left out then: their hash chain covers
-    /// them.
+    /// of edits, whose message may be gone. Once anything was removed, exports are left out: their
+    /// hash chain is checked instead.
     ///
     /// # Errors
     /// `Corrupt` if the row cannot be read.
@@ -158,14 +159,14 @@ fn clear_upto(runs: &mut [Run], upto: u64) -> BTreeSet<u64> {
     seqs
 }
 
-/// Brings a store up to the cuts of its state. It stores no progress: after a restart it finds the
-/// first row that is left in each conversation.
+/// Removes from a store what its state has cut off. It stores no progress: after a restart it finds
+/// the first remaining row of each conversation.
 #[derive(Debug, Default)]
 pub(crate) struct Sweeper {
     /// The seq up to which each conversation is swept.
     swept: BTreeMap<ConversationId, u64>,
     installs: u64,
-    /// The last log entry of which a message was removed, until the caller takes it.
+    /// The last log entry from which a message was removed. The caller resets it.
     pub(crate) last_entry: Option<u64>,
 }
 
@@ -175,8 +176,8 @@ impl Sweeper {
         self.installs != store.upkeep().installs() || !store.upkeep().adopted().is_empty()
     }
 
-    /// Removes the messages, whose cuts must be committed to the store. Returns false if it stopped
-    /// early because the history is pinned.
+    /// Removes the messages in `removals`, which must come from a state that is committed to the
+    /// store. Returns false if it stopped early because the history is pinned.
     ///
     /// # Errors
     /// The store failed.
@@ -192,7 +193,7 @@ impl Sweeper {
         }
         let adopted = std::mem::take(&mut *upkeep.adopted());
         self.swept.retain(|id, _| !adopted.contains(id));
-        // Else a crash could leave a state that still has these messages.
+        // Without this, a crash could leave a state that still has these messages.
         store.persist().await?;
         for (id, cut) in &removals.0 {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {

@@ -51,7 +51,7 @@ pub(super) fn device(user: u8) -> DeviceId {
 pub(super) const EAST: LinkNumber = 1;
 /// Part of every text that [`Sample::deletions`] deletes.
 pub(super) const SECRET: &str = "secret";
-/// Number of alice's message with such a text in a room of the other cluster.
+/// Number of alice's message with [`SECRET`] in a room of the other cluster.
 const ELSEWHERE: u64 = 9;
 const EAST_ID: ClusterId = ClusterId([2; 16]);
 /// `carol`, a user of the other cluster.
@@ -271,7 +271,7 @@ impl Sample {
         [told, self.step(&[join])]
     }
 
-    /// Entries in which alice writes there, and her message gets its place.
+    /// Entries in which alice writes there, and her message gets its seq.
     fn say_elsewhere(&mut self, body: Body) -> [SampleEntry; 2] {
         let written = self.say(Target::Conversation(self.copy_id()), vec![body.clone()]);
         let run = Run {

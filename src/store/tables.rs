@@ -22,7 +22,7 @@ pub(super) type Peek<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), StoreError>;
 /// What a match costs in memory in addition to its text, in bytes.
 const MATCH_COST: usize = 256;
 
-/// Values of [`Table::Edits`]: the row stands for an edit or an export, or for a deletion.
+/// Values of [`Table::Edits`]: whether the row indexes an edit or export, or a deletion.
 pub(super) const EDIT: &[u8] = &[1];
 pub(super) const DELETION: &[u8] = &[2];
 
@@ -46,8 +46,8 @@ pub(super) trait Tables {
         to: Bytes,
     ) -> Result<Option<(Bytes, Bytes)>, StoreError>;
 
-    /// Passes the values in `from..=to` to `visit` without copying them, in any order. Those that
-    /// are written to the disk meanwhile may come twice.
+    /// Passes the values in `from..=to` to `visit` without copying them, in any order. Values that
+    /// are written to disk meanwhile may be passed twice.
     fn peek(&self, table: Table, from: Bytes, to: Bytes, visit: Peek<'_>)
     -> Result<(), StoreError>;
 }
@@ -193,7 +193,7 @@ impl NewestMatches {
 
     /// The result. `at_ms` is the commit time of the first message that was searched.
     pub(super) fn finish(self, at_ms: u64) -> Matches {
-        // Matches may have been dropped since.
+        // If older matches were dropped, the searched range begins later than `at_ms`.
         let oldest = self.runs.values().next().map_or(0, |run| run.at_ms);
         let at_ms = if self.is_cut { oldest.max(at_ms) } else { at_ms };
         Matches { runs: self.runs.into_values().collect(), from: self.from, at_ms }
@@ -338,7 +338,8 @@ pub(super) fn export(
     Ok(place.map(|place| (rows, place)))
 }
 
-/// The row that an entry of the history index refers to: a row of history or of exports.
+/// The table and key of the row that an entry of the history index refers to: a row of history or
+/// of exports.
 pub(super) fn exports_key_value(key: &[u8], value: &[u8]) -> Result<(Table, Bytes), StoreError> {
     let (_, conversation) = stored::parse_history_index_key(key).map_err(unreadable)?;
     let first = stored::parse_history_index_value(value).map_err(unreadable)?;

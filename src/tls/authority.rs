@@ -10,8 +10,8 @@ use std::time::{Duration, SystemTime};
 
 /// Days for which a node's certificate is valid.
 pub const VALID_DAYS: u64 = 825;
-/// The same for an authority's certificate. It outlives the cluster, because clients remember its
-/// key.
+/// Days for which an authority's certificate is valid. It must outlive the cluster, because clients
+/// remember its key.
 const AUTHORITY_DAYS: u64 = 20 * 365;
 /// Certificates are valid from this long before they are made, because clocks differ.
 pub(super) const EARLIER: Duration = Duration::from_secs(24 * 3600);
@@ -51,7 +51,8 @@ impl Authority {
         Ok(Self { origin: Some(Origin::new(now)), ..authority })
     }
 
-    /// The authority with this private key (PKCS #8), whose certificate was lost: makes a new one.
+    /// Makes a new certificate for the authority with this private key (PKCS #8), after the old one
+    /// was lost.
     pub(super) fn of_key(
         private: &[u8],
         cluster: &str,

@@ -72,7 +72,8 @@ async fn shake_hands<S: AsyncRead + AsyncWrite + Unpin>(
     Ok(connected.map_err(explain)?.into())
 }
 
-/// The most likely cause, for people. If a key is expected, it does not suggest going without TLS.
+/// Adds the most likely cause to an error. Suggests `--insecure-plain` only for a `new` cluster,
+/// for which no key is expected.
 fn explained(error: io::Error, new: bool) -> io::Error {
     let kind = error.kind();
     let known = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
@@ -81,7 +82,7 @@ fn explained(error: io::Error, new: bool) -> io::Error {
     }
     let text = match known {
         Some(rustls::Error::InvalidMessage(_)) => "the server does not use TLS",
-        // A server without a free slot cuts a connection as well.
+        // A server at its connection limit also closes the connection.
         None if matches!(kind, UnexpectedEof | ConnectionReset) => {
             "the server is full, or does not use TLS"
         }

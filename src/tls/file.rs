@@ -12,7 +12,7 @@ use std::time::SystemTime;
 
 const PRIVATE: &str = "cluster.key";
 const CERTIFICATE: &str = "cluster.crt";
-/// Days between the expiry of the certificates of nodes with neighbouring IDs.
+/// Days between the expiry dates of the certificates of consecutive node IDs.
 const APART_DAYS: u64 = 3;
 
 /// The key file of the node with this ID.
@@ -38,7 +38,8 @@ pub fn make_keys(dir: &Path, cluster: &str, now: SystemTime) -> Result<Fingerpri
         }
         (false, false) if any_node(dir).is_err() => {
             let authority = Authority::make(cluster, now)?;
-            // The key is written first: with a certificate but no key nothing could ever be made.
+            // The key is written first: a certificate can be made from the key, but not the other
+            // way round.
             write_new(&key, &authority.private_key())?;
             authority
         }
@@ -50,8 +51,7 @@ pub fn make_keys(dir: &Path, cluster: &str, now: SystemTime) -> Result<Fingerpri
     Ok(authority.fingerprint())
 }
 
-/// Whether the file was written. An empty file is left by a creation that a power failure
-/// interrupted.
+/// Whether the file exists and is not empty. A power failure during its creation leaves it empty.
 fn is_there(file: &Path) -> bool {
     fs::metadata(file).is_ok_and(|file| file.len() > 0)
 }
@@ -199,7 +199,7 @@ fn write_private(file: &Path, text: &str) -> io::Result<()> {
 }
 
 /// Renames `part` to `file`, which must not exist. Many file systems of removable disks have no
-/// links, so an empty file takes the name first and is then replaced.
+/// hard links, so an empty file reserves the name first and is then replaced.
 fn take_name(part: &Path, file: &Path) -> io::Result<()> {
     if let Err(error) = File::options().write(true).create_new(true).open(file)
         && (error.kind() != ErrorKind::AlreadyExists || is_there(file))

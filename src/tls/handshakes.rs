@@ -1,6 +1,6 @@
-//! A separate thread for the handshakes of clients. Each takes a processor for longer than hundreds
-//! of messages do. When thousands of clients come back at once, the messages of others would wait
-//! behind their handshakes on the runtime's own threads.
+//! A separate thread for the handshakes of clients. Each costs more CPU time than hundreds of
+//! messages. When thousands of clients reconnect at once, their handshakes would otherwise delay
+//! the messages of others on the runtime's threads.
 
 use std::io;
 use std::sync::{Arc, mpsc};
@@ -18,13 +18,13 @@ pub(super) struct Handshakes {
 }
 
 impl Handshakes {
-    ///
     /// # Errors
     /// No thread can be started.
     pub(super) fn start() -> io::Result<Self> {
         let (open, closed) = oneshot::channel::<()>();
         let (tell, told) = mpsc::sync_channel(1);
-        // The runtime that accepted the connections watches them, so this one needs no drivers.
+        // The runtime that accepted the sockets polls them for readiness, so this one needs no
+        // drivers.
         let run = move || match Builder::new_current_thread().build() {
             Ok(runtime) => {
                 drop(tell.send(Ok(runtime.handle().clone())));

@@ -1,5 +1,5 @@
-//! Signed hints: a short signature that tells which node signed an answer, and that the authority
-//! vouches for that node.
+//! Signed hints: a short signature that proves which node signed a discovery answer, and that the
+//! authority vouches for that node.
 //!
 //! ```text
 //! signature = authority's key (32) ‖ node's key (32) ‖ voucher (72) ‖ node's signature (64)

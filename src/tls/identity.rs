@@ -1,4 +1,4 @@
-//! A node's keys. Every new connection takes them from here, so that they can be renewed while the
+//! A node's keys. Every new connection reads them from here, so that they can be renewed while the
 //! node runs.
 
 use super::authority::{CERTIFICATE_TAG, EARLIER, KEY_TAG, VOUCHER_TAG};
@@ -19,7 +19,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 const DAY: Duration = Duration::from_secs(24 * 3600);
 /// Days before its expiry at which a cluster of one server renews its certificate.
 const RENEW_ALONE_DAYS: u32 = 60;
-/// The same if an administrator makes the keys, who is reminded for weeks before.
+/// The same for a cluster of several servers, whose administrator is reminded for weeks before.
 const RENEW_DAYS: u32 = 7;
 
 pub struct NodeKeys {
@@ -186,8 +186,8 @@ impl Identity {
 
     /// Makes the next certificate if this one expires soon and the authority's key is in the same
     /// directory. Returns whether it did; [`Identity::reload`] loads the new one. In a cluster of
-    /// one server (`alone`) it also replaces a certificate that is not valid yet, because nobody
-    /// else would: the clock was wrong when that was made.
+    /// one server (`alone`) it also replaces a certificate that is not valid yet: the clock was
+    /// wrong when it was made, and no administrator is expected to replace it.
     ///
     /// # Errors
     /// The key file cannot be written.
@@ -218,7 +218,7 @@ impl Identity {
             return Ok(false);
         }
         if keys.fingerprint != known.fingerprint {
-            let why = "it is of another authority: a running server keeps its cluster".to_owned();
+            let why = "it belongs to another cluster: the server keeps its current keys".to_owned();
             return Err(KeysError::Bad { file: self.file.clone(), why });
         }
         let now = SystemTime::now();
@@ -231,7 +231,7 @@ impl Identity {
             let today = date(ms(now) / 1000);
             let why = format!(
                 "its certificate {what}, and this machine's clock says {today}: the server keeps \
-                 its present one, valid until {}",
+                 its current one, valid until {}",
                 known.dates().1
             );
             return Err(KeysError::Bad { file: self.file.clone(), why });

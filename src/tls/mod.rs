@@ -46,7 +46,7 @@ use rustls::pki_types::ServerName;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 
-/// A name in every node's certificate: a server of its cluster.
+/// A DNS name that every node's certificate has. Clients verify it, since any server will do.
 const SERVER_NAME: &str = "server.rustchat";
 
 /// X25519 is the only key exchange. The library's own order of groups changes, and with P-384 first

@@ -1,5 +1,5 @@
-//! What a cluster's keys say about it in addition to the authority: the ID that it is founded with,
-//! and when the keys were made. Every server's key file has both.
+//! What a cluster's keys record besides the authority: the ID that the cluster is founded with, and
+//! when the keys were made. Every server's key file has both.
 
 use super::authority::ORIGIN_TAG;
 use pem::Pem;

@@ -26,7 +26,6 @@ impl std::fmt::Debug for Peers {
 }
 
 impl Peers {
-    ///
     /// # Errors
     /// TLS cannot be set up.
     pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {

@@ -20,14 +20,13 @@ pub struct Server {
 }
 
 impl Server {
-    ///
     /// # Errors
     /// TLS cannot be set up, or no thread can be started.
     pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
         Self::with(PROVIDER.clone(), Arc::clone(identity) as Arc<_>)
     }
 
-    /// For other programs than rustchat, which may lack X25519.
+    /// A server for clients other than rustchat, which may lack X25519.
     pub(crate) fn public(certificate: Arc<dyn ResolvesServerCert>) -> io::Result<Self> {
         let kx_groups = vec![X25519, SECP256R1, SECP384R1];
         let provider = CryptoProvider { kx_groups, ..CryptoProvider::clone(&PROVIDER) };

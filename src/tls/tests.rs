@@ -248,7 +248,8 @@ async fn carry(
     seen
 }
 
-/// A connection within two others. The relay is the end of both, but sees neither key nor text.
+/// A TLS connection within two others. The relay terminates both outer ones, but sees neither key
+/// nor text.
 #[tokio::test]
 async fn a_nested_connection_authenticates_its_far_end() {
     let (near_dir, far_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

@@ -121,7 +121,7 @@ fn a_jump_of_a_single_clock_counts_once_it_lasts() {
             world.servers[0].off = 0;
             assert!(world.after(SETTLED).abs() <= 6000);
         }
-        // The only clock stays ahead, so its time counts.
+        // The only clock stays ahead, so its time is used.
         world.servers[0].off = DAY;
         assert_eq!(world.after(SETTLED), DAY);
     });

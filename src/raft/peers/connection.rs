@@ -22,7 +22,7 @@ use tokio_util::task::TaskTracker;
 /// Why a connection ended.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ConnectionEnd {
-    #[error("closed here")]
+    #[error("this server closed it")]
     Here,
     #[error("no message arrived for {} ms", crate::limits::PEER_SILENCE.as_millis())]
     Silent,
@@ -277,11 +277,11 @@ impl Connection {
         state.multiplexer.next_ping()
     }
 
-    /// Passes the questions of a lane to the handler, each started before the next one. Those of
-    /// the log do not wait for each other's answers, unless they are long, so that several share
-    /// one sync.
+    /// Passes the questions of a lane to the handler, starting them in order. Appends are handled
+    /// concurrently, up to a number and a size, so that several share one sync.
     async fn serve(&self, lane: Lane, serving: Serving) {
-        // Held until the end. Only a newer connection waits for it, and that closes this one first.
+        // The lane's lock is held until this task ends. Only a newer connection waits for it, and
+        // that closes this one first.
         let turn = match lane {
             Lane::Control | Lane::Read | Lane::Bulk => None,
             Lane::Log | Lane::Forward | Lane::Snapshot => tokio::select! {

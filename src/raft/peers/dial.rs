@@ -1,5 +1,5 @@
-//! Dials the servers with higher node IDs, and dials again when a connection is lost. Also tells a
-//! server with a lower node ID, which does not dial this one, where this one is.
+//! Dials the servers with higher node IDs, and dials again when a connection is lost. Also
+//! announces this server's address to servers with lower node IDs that have not connected.
 
 use super::handshake::{Halves, HelloError};
 use super::{Context, HelloStage, PeerSlot, handshake, listener};
@@ -136,7 +136,7 @@ mod tests {
         }
         assert_eq!(back_off(0, 0.999), PEER_BACKOFF_MIN);
         assert!(back_off(5, 0.999) > back_off(1, 0.999));
-        // A path that works again is used within 1 s, whenever that is.
+        // A network path that recovers is used again within 1 s, at any point of the backoff.
         assert!(PEER_BACKOFF_MAX + PEER_CONNECT.max(PEER_HELLO) < Duration::from_secs(1));
     }
 }

@@ -57,15 +57,15 @@ impl HelloError {
     }
 }
 
-/// The checks that every hello must pass, before those whose result changes with time. `ours` is
-/// this server's hello for the other one.
+/// The checks that every hello must pass, before those that depend on the membership and the log.
+/// `ours` is this server's hello for the other one.
 ///
 /// # Errors
 /// The reason, for the administrators of both servers.
 pub(super) fn check(ours: &PeerHello, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     if theirs.to_node_id != ours.node_id {
         return Err(format!(
-            "it looks for server {}, this is server {}",
+            "it expects server {}, but this is server {}",
             theirs.to_node_id, ours.node_id
         )
         .into());

@@ -45,7 +45,7 @@ pub(super) async fn run(context: Context, listener: TcpListener) {
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "connections of other servers cannot be accepted");
+                tracing::warn!(%error, "cannot accept connections from other servers");
                 tokio::time::sleep(PEER_BACKOFF_MIN).await;
             }
         }
@@ -86,7 +86,7 @@ async fn agree(
     let called = AtomicBool::new(false);
     let judge = |theirs: &PeerHello| -> Result<(), HelloRefusal> {
         if !proof.is_node(theirs.node_id) {
-            return Err(format!("its certificate is not of server {}", theirs.node_id).into());
+            return Err(format!("its certificate is not for server {}", theirs.node_id).into());
         }
         if theirs.node_id > context.shared.node_id {
             called.store(context.shared.called_by(theirs), Ordering::Relaxed);
@@ -137,8 +137,8 @@ impl Drop for ConnectionGuard<'_> {
 }
 
 impl Context {
-    /// Decides whether to refuse `theirs`. `node_id` is the expected node ID; for an incoming
-    /// connection, the claimed one.
+    /// Decides whether to refuse `theirs`. `node_id` is the expected node ID, or the claimed one
+    /// for an incoming connection.
     pub(super) fn check_hello(
         &self,
         node_id: u32,

@@ -67,7 +67,7 @@ pub(crate) type MakeHello = Arc<dyn Fn(u32) -> PeerHello + Send + Sync>;
 pub(crate) type Accept =
     Arc<dyn Fn(&PeerHello, HelloStage) -> Result<(), HelloRefusal> + Send + Sync>;
 
-/// When a hello is judged.
+/// When a hello is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HelloStage {
     /// The connection is being made.
@@ -160,7 +160,7 @@ struct MeshState {
     shutdown: CancellationToken,
 }
 
-/// What the tasks that make connections need in addition.
+/// The shared state, plus what only the tasks that make connections need.
 #[derive(Clone)]
 struct Context {
     shared: Arc<MeshState>,
@@ -276,9 +276,9 @@ impl Mesh {
         self.shared.refusals.subscribe()
     }
 
-    /// Call this when facts have changed by which hellos are judged. The hellos of the live
-    /// connections are judged again soon, and servers that are refused now are disconnected. They
-    /// are told the reason when they send their next hello.
+    /// Call this when the facts that hellos are checked against have changed. The hellos of the
+    /// live connections are checked again soon, and servers that are refused now are disconnected.
+    /// They get the reason when they send their next hello.
     pub(crate) fn recheck(&self) {
         self.shared.review.notify_one();
     }
@@ -404,8 +404,7 @@ impl MeshState {
         self.peers
             .send_modify(|all| drop(all.insert(connection.node_id, connection.hello.clone())));
         drop(current);
-        // Facts that changed after its hello was judged have not been applied to this connection
-        // yet.
+        // The facts may have changed since this connection's hello was checked.
         self.review.notify_one();
         true
     }
@@ -420,7 +419,7 @@ impl MeshState {
         }
     }
 
-    /// Limits log lines about unknown servers, because these decide how often they connect.
+    /// Rate-limits log lines about unknown servers, which can connect as often as they like.
     fn may_log_unknown_peer(&self) -> bool {
         let mut last = self.unknown_peer_logged.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();

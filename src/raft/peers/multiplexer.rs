@@ -48,7 +48,7 @@ pub(super) enum FrameEffect {
 pub(super) enum ProtocolError {
     #[error("it sent more than it was given credit for")]
     Overdrawn,
-    #[error("it gave more credit than it had taken")]
+    #[error("it returned more credit than was used")]
     Overpaid,
     #[error("it mixed the fragments of two messages")]
     Mixed,
@@ -166,7 +166,7 @@ impl<P> Multiplexer<P> {
         self.next(now).is_some()
     }
 
-    /// When `has_frame` becomes true on its own.
+    /// When the next ping is due, which makes `has_frame` true.
     pub(super) const fn next_ping(&self) -> Instant {
         self.next_ping
     }
@@ -276,7 +276,7 @@ impl<P> Multiplexer<P> {
         if !answer && ping != 0 {
             self.pong = Some(ping);
         }
-        // Only the last of several pings may be answered.
+        // If several pings are pending, the other side may answer only the last one.
         if let Some((_, sent)) = self.pinged.filter(|(oldest, _)| answer && ping >= *oldest) {
             self.round_trip = Some(now.saturating_duration_since(sent));
             self.pinged = None;

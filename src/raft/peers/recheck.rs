@@ -1,5 +1,5 @@
-//! Judges the hellos of live connections again, because some of the facts that decide are learned
-//! only after a connection was made: the cluster's ID, and the members' data directories.
+//! Checks the hellos of live connections again, because some facts are learned only after a
+//! connection was made: the cluster's ID, and the members' data directories.
 
 use super::connection::Connection;
 use super::{Context, HelloStage, handshake};

@@ -1,6 +1,6 @@
-//! Looks up the addresses of the servers' host names. A look-up runs beside the attempts to
-//! connect, however long it takes, and its answer is used whenever it comes. Until then the last
-//! known addresses are used. A file keeps them across restarts.
+//! Looks up the addresses of the servers' host names. A look-up runs in parallel with the attempts
+//! to connect, without a timeout. Until it ends, the last known addresses are used. A file keeps
+//! them across restarts.
 
 use crate::limits::{PEER_LOOKUP_INTERVAL, PEER_LOOKUP_SLOW};
 use std::collections::{BTreeMap, BTreeSet};

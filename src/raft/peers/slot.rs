@@ -23,7 +23,7 @@ pub(super) struct PeerSlot {
 struct KnownAddresses {
     /// From the membership and `nodes.conf`, the most likely first.
     known: Vec<NodeConfig>,
-    /// As the server announced it while it was not connected.
+    /// The address that the server announced while it was not connected.
     said: Option<NodeConfig>,
 }
 

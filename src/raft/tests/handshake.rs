@@ -172,7 +172,8 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
     emptied.stop().await;
 }
 
-/// The other server may remember what another process acknowledged that owns the data now.
+/// Another process may own the data by now, and the other server may remember what that process
+/// acknowledged.
 #[tokio::test(flavor = "multi_thread")]
 async fn one_that_may_have_lost_its_data_to_another_process_does_not_say_that_it_was_set_back() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
@@ -187,6 +188,6 @@ async fn one_that_may_have_lost_its_data_to_another_process_does_not_say_that_it
 
     store.set_taken(false);
     let stopped = tokio::time::timeout(DEADLINE, cluster.node(2).stopped()).await;
-    assert!(matches!(&stopped, Ok(StopReason::Refused(why)) if why.contains("set back")));
+    assert!(matches!(&stopped, Ok(StopReason::Refused(why)) if why.contains("rolled back")));
     fake.stop().await;
 }

@@ -1,4 +1,4 @@
-//! Data directories that were emptied or set back, and how they are replaced.
+//! Data directories that were emptied or rolled back, and how they are replaced.
 
 use super::cluster::{Backend, Cluster, DEADLINE, on_every_backend};
 use crate::raft::types::StopReason;

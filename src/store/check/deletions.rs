@@ -105,7 +105,7 @@ mod tests {
     use crate::store::memory::Memory;
     use crate::store::record::{Checkpoint, LogId};
 
-    /// The store deletes with each entry, the check once it knows the whole log.
+    /// The store deletes with each entry; the check deletes only after reading the whole log.
     #[test]
     fn a_store_has_the_history_that_the_log_tells() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();

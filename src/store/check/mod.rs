@@ -87,7 +87,7 @@ pub(crate) struct Report {
     /// Direct conversations.
     pub conversations: u64,
     pub rooms: u64,
-    /// Notes of rooms included.
+    /// The number of messages, including the notes in rooms.
     pub messages: u64,
     pub shards: ShardMap,
     /// Log entries that the state has not applied yet.
@@ -201,7 +201,7 @@ fn follow(
             }
             for run in stored::decode_runs(row.value).map_err(tables::unreadable)?.0 {
                 history.take(&run);
-                // A row with later messages keeps the places of removed ones.
+                // A row that also has later messages keeps placeholders for the removed ones.
                 let first = state.removed_upto(run.conversation) + 1;
                 let places = run.bodies.iter().zip(run.first_seq..first);
                 let gone = places.take_while(|(body, _)| body.is_deleted()).count();

@@ -35,7 +35,7 @@ pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<u64, LogEntry>) -> Opt
     }
     if let Some(applied) = head.checkpoint.applied {
         if Some(applied) > last {
-            return Some(format!("the state has come to {}, the log has not", applied.index));
+            return Some(format!("the state has applied entry {}, which the log lacks", applied.index));
         }
         if purged.is_some_and(|purged| purged.index > applied.index) {
             return Some(format!("the log begins after entry {}, the last applied", applied.index));
@@ -54,7 +54,7 @@ pub(super) struct History {
     exports: Exports,
     digest: Digest,
     removals: Removals,
-    /// The slots of which every message must be there.
+    /// The slots whose messages must all be present.
     complete: Slots,
 }
 

@@ -1,4 +1,4 @@
-//! Deleted messages, of which no store returns the text.
+//! No store returns the text of a deleted message.
 
 use super::{StoreKind, catch_up, exported, same};
 use crate::chat::link::chain_hash;
@@ -41,7 +41,7 @@ pub(super) async fn deleted_texts_are_gone(place: &StoreKind) {
     same(&other, &*store, &sample).await;
 }
 
-/// The snapshot has only the deletions; the messages are in the history that is there.
+/// The snapshot has only the deletions; the deleted messages are in the receiver's own history.
 pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
     let (source, target) = (Memory::new(2), place.open().await);
     let mut sample = Sample::new();
@@ -55,8 +55,8 @@ pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
     same(&source, &*target, &sample).await;
 }
 
-/// Two stores with [`Sample::secrets`]. In the second one, the last of these still waits for its
-/// place in a room of the other cluster.
+/// Two stores with [`Sample::secrets`]. In the second one, the last secret has no seq yet in its
+/// room of the other cluster.
 pub(super) async fn before_the_last_place(source: &dyn Store, target: &dyn Store) -> Sample {
     let mut sample = Sample::new();
     let mut steps = sample.secrets();

@@ -1,4 +1,4 @@
-//! Messages that retention has removed, of which no store keeps a row or a text.
+//! No store keeps a row or a text of a message that retention has removed.
 
 use super::deletions::{before_the_last_place, check};
 use super::{StoreKind, catch_up, exported, filled};

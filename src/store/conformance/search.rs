@@ -66,7 +66,7 @@ pub(super) async fn messages_are_found_by_their_words(place: &StoreKind) {
         }
         let some = store.find(conversation, (3, 6), &probe("disk", None), 1 << 20).await.unwrap();
         assert_eq!(some.at_ms, 1002, "{when}");
-        // Without room for two matches, newer messages are searched first.
+        // If `max_bytes` is too small for two matches, newer messages are searched first.
         let (mut to, mut found) = (7, Vec::new());
         while to > 0 {
             let page = store.find(conversation, (1, to), &probe("disk", None), 1).await.unwrap();

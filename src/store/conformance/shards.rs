@@ -1,5 +1,5 @@
-//! Stores that hold a part of the history, compared with one that has all of it.
-//! Cases that count on removed rows calm the connection, since a late insert restores documents.
+//! Stores that hold a part of the history, compared with one that has all of it. Cases that expect
+//! removed rows first stop late writes, since a late insert restores documents.
 
 use super::deletions::check;
 use super::search::probe;
@@ -168,7 +168,7 @@ fn a_part_equals_the_whole_over_many_seeds() {
     crate::chat::scripts::seeds(60, |rng| runtime.block_on(moves(&StoreKind::memory(), rng, 8)));
 }
 
-/// In each round the store gets other slots, and copies them while entries go on.
+/// In each round the store gets other slots, and copies them while more entries are committed.
 async fn moves(place: &StoreKind, rng: &mut StdRng, rounds: u32) {
     let (mut pair, mut sample) = (Pair::new(place, Slots::NONE).await, Sample::new());
     pair.take(sample.secrets()).await;

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A conversation and a seq in it.
 type Position = (ConversationId, u64);
 
-/// New rows and those of the store, while deletions are carried out on them.
+/// Copies of new and stored rows, on which deletions are carried out.
 pub(super) struct Draft<'a> {
     store: &'a dyn Store,
     /// Rows by their last message, each with the seqs that have lost their content.
@@ -28,8 +28,8 @@ pub(super) struct Draft<'a> {
     /// Deleted messages, and the log entries whose exports may have them.
     deleted: BTreeSet<(DeviceId, u64)>,
     entries: BTreeSet<u64>,
-    /// Deleted messages that may have been written for rooms of other clusters. Their exports are
-    /// older than their places in the room.
+    /// Deleted messages that may have been written for rooms of other clusters. They were exported
+    /// by an earlier entry than the one that added them to the room.
     written: BTreeSet<MessageId>,
 }
 
@@ -54,7 +54,7 @@ impl<'a> Draft<'a> {
         self.history.entry((row.conversation, row.last)).or_insert((row, BTreeSet::new()));
     }
 
-    /// Deletes messages and their stored edits. The store may have these without the message.
+    /// Deletes messages and their stored edits. The store may have the edits without the message.
     pub(super) async fn delete(&mut self, changes: &[Change]) -> Result<(), StoreError> {
         self.written.extend(of_kind(changes, ChangeKind::Deleted).map(|one| one.id));
         let mut by_message: BTreeMap<MessageId, Vec<Change>> = BTreeMap::new();
@@ -118,8 +118,8 @@ impl<'a> Draft<'a> {
         (next.0.first <= seq).then_some(next)
     }
 
-    /// Removes the content of a message, if it `is_meant`. Skips a row that begins after the seq
-    /// `by`: only a snapshot can have brought it already.
+    /// Removes the content of the message at `position`, if `is_meant` accepts it. Skips a row that
+    /// begins after the seq `by`: such a row can only have come early with a snapshot.
     async fn clear(
         &mut self,
         position: Position,
@@ -146,7 +146,8 @@ impl<'a> Draft<'a> {
             }
             Some((row.index, id, !run.sender_name.is_empty()))
         });
-        // Even if it had no content: a snapshot may have read its export before the deletion.
+        // The exports are cleared even if the message had no content: a snapshot may have read its
+        // export before the deletion.
         if let Some((index, id, in_room)) = cleared {
             self.clear_exports(index, &[id]);
             self.written.extend(in_room.then_some(id));
@@ -160,7 +161,8 @@ impl<'a> Draft<'a> {
         self.deleted.extend(ids.iter().map(|id| (id.device, id.number)));
     }
 
-    /// Removes the content of messages for rooms of other clusters from the exports to these.
+    /// Removes the content of messages for rooms of other clusters from the exports to those
+    /// clusters.
     pub(super) fn clear_written(&mut self, ids: &[MessageId]) {
         self.written.extend(ids);
     }

@@ -227,8 +227,8 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Renames a damaged directory to `DIR.damaged-N`. The caller then opens `DIR` anew; with the old
-/// identity it can ask to rejoin under the next Raft ID.
+/// Renames a damaged directory to `DIR.damaged-N`. The caller then creates a new store in `DIR`;
+/// with the old identity it can ask to rejoin under the next Raft ID.
 ///
 /// # Errors
 /// `NotOurs` if a process uses the directory, `Io` if it cannot be moved.

@@ -80,8 +80,8 @@ impl History {
         batch.insert(self.keyspace(row.table), key, row.value.as_ref());
     }
 
-    /// Indexes, once, the deletions that a program without this index has stored. Reads the whole
-    /// history if it `may_have_any`.
+    /// Indexes the deletions that were stored by a version without this index. Runs only once, and
+    /// reads the whole history if `may_have_any` is true.
     pub(super) fn index_deletions(
         &self,
         db: &Database,
@@ -177,7 +177,7 @@ mod tests {
         let history = History::open(&db, 0).unwrap();
         for keyspace in [&history.runs, &history.index] {
             let mut batch = db.batch();
-            // Their filter has more than 64 KiB.
+            // The filter of these rows is larger than 64 KiB.
             (0..60_000_u32).for_each(|key| batch.insert(keyspace, key.to_be_bytes(), [1]));
             batch.commit().unwrap();
             super::super::reclaim::flush(keyspace).unwrap();

@@ -32,7 +32,7 @@ pub(super) fn cut_torn_tail(dir: &Path) -> Result<(), StoreError> {
     if let (good, false) = whole_batches(newest)? {
         tracing::warn!(
             path = %newest.display(), keep = good,
-            "the state's journal ends in a torn write, which is cut; the log has what it held"
+            "the state's journal ends in a torn write: truncating it; the log restores the rest"
         );
         let file = OpenOptions::new().write(true).open(newest)?;
         file.set_len(good)?;

@@ -125,7 +125,7 @@ async fn a_killed_follower_is_never_refused() {
     let workers = (0..3).map(|_| {
         let next = std::sync::Arc::clone(&next);
         tokio::spawn(async move {
-            // Each directory takes two kills.
+            // Each directory is used for two kills.
             loop {
                 let seed = next.fetch_add(1, Ordering::Relaxed);
                 if seed >= first + SEEDS / 2 {

@@ -102,7 +102,7 @@ impl Tables for BufferedTables<'_> {
         fresh.values().try_for_each(|value| visit(value))?;
         for row in self.open.keyspace(table).range(range) {
             let (key, value) = row.into_inner().map_err(failed)?;
-            // The buffered row wins: it may be what is left of a deleted message.
+            // The buffered row wins: a message in it may have been deleted since.
             if !key.get(1..).is_some_and(|key| fresh.contains_key(key)) {
                 visit(&value)?;
             }

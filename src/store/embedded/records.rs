@@ -124,7 +124,7 @@ impl Drop for Done {
 /// The settings for opening a log. `raft-log` never truncates a damaged tail by itself: recovery
 /// decides that.
 pub(super) fn config(dir: &Path, chunk_bytes: usize) -> io::Result<Arc<Config>> {
-    let text = dir.to_str().ok_or_else(|| io::Error::other("a path that is no UTF-8"))?;
+    let text = dir.to_str().ok_or_else(|| io::Error::other("the path is not valid UTF-8"))?;
     let mut config = Config::new(text);
     config.wal.read_buffer_size = Some(READ_BYTES);
     config.wal.chunk_max_size = Some(chunk_bytes);

@@ -112,7 +112,7 @@ fn same_directory(
         _ => false,
     };
     if other || identity.incarnation != promises.incarnation {
-        return Err(corrupt(dir, "the guard file is that of another directory"));
+        return Err(corrupt(dir, "the guard file belongs to another directory"));
     }
     Ok(())
 }
@@ -182,14 +182,14 @@ fn cut_torn_tail(
     let length = file.metadata()?.len();
     tracing::warn!(
         path = %damage.path.display(), length, keep = damage.good, what = damage.what,
-        "the log ends in a torn write, which is cut; nothing acknowledged was in it"
+        "the log ends in a torn write: truncating it; it held nothing that was acknowledged"
     );
     file.set_len(damage.good)?;
     file.sync_all()?;
     Ok(files::sync(path)?)
 }
 
-/// The parts of a log that the guard makes claims about.
+/// The positions of a log that are checked against the guard.
 pub(super) struct LogExtent {
     vote: Option<Vote>,
     purged: Option<LogId>,
@@ -242,7 +242,7 @@ impl LogExtent {
         }
         if promises.purged > self.purged {
             return Err(format!(
-                "the log does not know that it was purged to {:?}",
+                "the log has no record of its purge to {:?}",
                 promises.purged
             ));
         }
@@ -287,7 +287,7 @@ impl LogAndState {
             };
         }
         if self.there.is_some_and(|there| there != *applied) {
-            return Err(format!("the log holds another entry than {applied:?}, which was applied"));
+            return Err(format!("{applied:?} was applied, but the log has a different entry"));
         }
         Ok(false)
     }

@@ -1,5 +1,5 @@
-//! Gets rid of the files that may still have removed text. Neither `fjall` nor `raft-log` closes a
-//! file before it is full, which takes months on a quiet server. So this fills them.
+//! Deletes the files that may still contain removed text. Neither `fjall` nor `raft-log` closes a
+//! file before it is full, which takes months on a quiet server. So this module fills them.
 
 use super::journal::journals;
 use super::reclaim::{self, SCRATCH, flush, release};
@@ -46,7 +46,8 @@ pub(super) fn state(
     release(state).map(|()| true)
 }
 
-/// Repeats the vote some times. Returns whether that has closed the log's open file.
+/// Writes the current vote [`STEP`] times as filler. Returns whether that closed the log's open
+/// file.
 pub(super) fn fill_log(log: &mut RaftLog<Records>) -> io::Result<bool> {
     let Some(vote) = log.log_state().vote().cloned() else { return Ok(true) };
     let open = log.stat().open_chunk.chunk_id;

@@ -63,7 +63,7 @@ struct StateShared {
     buffer: WriteBuffer,
     /// Held during every change of the tables.
     changing: Mutex<()>,
-    /// Held while the history is compacted, which must end before its keyspaces do.
+    /// Held while the history is compacted, so that its keyspaces are not deleted meanwhile.
     compacting: Mutex<()>,
     /// The last entry applied at the last sync.
     synced: Mutex<Option<LogId>>,
@@ -78,12 +78,12 @@ pub(super) struct OpenTables {
     import: Option<History>,
     /// The last entry of the most recently installed snapshot.
     installed: Option<LogId>,
-    /// Never used before: `fjall` keeps the name of a deleted keyspace until the database is
-    /// closed.
+    /// An unused generation. None is reused, because `fjall` keeps the name of a deleted keyspace
+    /// until the database is closed.
     next_generation: u64,
 }
 
-/// Converts a `fjall` error to the one that tells the caller what to do.
+/// Classifies an error of `fjall`.
 pub(super) fn failed(error: fjall::Error) -> StoreError {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error))
@@ -113,7 +113,7 @@ fn drop_stale(db: &Database, used: u64) -> Result<u64, StoreError> {
     let mut highest = used;
     for name in db.list_keyspace_names() {
         let Some((_, generation)) = name.split_once('-') else { continue };
-        let generation = generation.parse().map_err(|_| bad("has a keyspace of another kind"))?;
+        let generation = generation.parse().map_err(|_| bad("has an unknown keyspace"))?;
         highest = highest.max(generation);
         if generation != used {
             let stale = db.keyspace(&name, KeyspaceCreateOptions::default).map_err(failed)?;
@@ -270,7 +270,7 @@ impl StateStore {
             let mut batch = open.db.batch();
             for row in newest(rows) {
                 if is_small(row.table) {
-                    return Err(bad("is being sent rows of another kind"));
+                    return Err(bad("cannot import rows that are not history"));
                 }
                 history.put(&mut batch, row);
             }

@@ -134,8 +134,8 @@ impl WriteBuffer {
         }
         inner.fresh.checkpoint = checkpoint.clone();
         inner.checkpoint = checkpoint;
-        // The writer wakes by itself after a pause, so only the first row and a full step need to
-        // wake it.
+        // The writer wakes by itself after its interval, so it is only notified of the first row
+        // and when [`WRITE_BUFFER_STEP`] is reached.
         if first || inner.fresh.bytes >= WRITE_BUFFER_STEP {
             self.more.notify_one();
         }
@@ -258,7 +258,6 @@ impl WriteBuffer {
     }
 }
 
-/// Copies an error.
 fn again(error: &StoreError) -> StoreError {
     match error {
         StoreError::Io(error) => StoreError::Io(io::Error::new(error.kind(), error.to_string())),

@@ -15,7 +15,7 @@ const ID: &str = "applied";
 /// How the messages of a valid snapshot still have to be processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Install {
-    /// They are in place, but lack the names.
+    /// They are in their final collection, but lack the names of users and rooms.
     InPlace,
     /// They replace all others.
     Replace,
@@ -27,7 +27,8 @@ pub(super) struct Installing {
     pub(super) how: Install,
     /// Number of the write that began the import; the snapshot's messages have higher ones.
     pub(super) imported: u64,
-    /// The same for the rows of its state.
+    /// Number of the write that began to store the snapshot's small state; its rows have higher
+    /// ones.
     pub(super) staged: u64,
 }
 
@@ -40,7 +41,7 @@ pub(super) struct Applied {
     pub(super) importing: bool,
     /// A valid snapshot whose documents may not be written yet.
     pub(super) install: Option<Installing>,
-    /// Number of the write from which on documents of history are valid: earlier ones belong to a
+    /// Number of the first write whose history documents are valid: earlier ones belong to a
     /// history that a snapshot has replaced.
     pub(super) since: u64,
 }
@@ -51,10 +52,10 @@ pub(super) const SINCE: &str = "counts_since";
 const IMPORTED: &str = "imported_since";
 const STAGED: &str = "staged_since";
 const PENDING: &str = "pending";
-/// The pending rows of rooms. Version 0.1.0 would take them for damage in [`PENDING`], before it
+/// The pending rows of rooms. In [`PENDING`], version 0.1.0 would report them as damage before it
 /// finds that the state has a newer format.
 const PENDING_ROOMS: &str = "pending_rooms";
-/// The pending row of shards, apart for the same reason.
+/// The pending row of shards, separate for the same reason.
 const PENDING_SHARDS: &str = "pending_shards";
 
 fn row_document(row: &Row) -> Document {

@@ -10,8 +10,8 @@ use mongodb::bson::doc;
 /// The prefix of collections that were renamed or copied.
 const ASIDE: &str = "aside_";
 
-/// The highest epoch whose data was moved or copied aside; 0 if none was. A new node continues from
-/// there, so that late writes of an earlier one cannot match it.
+/// The highest epoch whose data was moved or copied aside; 0 if none was. A new node's epoch is
+/// higher, so that late writes of an earlier node cannot match it.
 ///
 /// # Errors
 /// If the database does not answer.

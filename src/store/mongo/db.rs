@@ -72,7 +72,7 @@ impl Db {
     pub(super) async fn parse(url: &str) -> Result<ClientOptions, StoreError> {
         // This resolves the names of `mongodb+srv://` URLs.
         let parsed = timeout(STORE_TIMEOUT, ClientOptions::parse(url)).await.map_err(|_| {
-            StoreError::Unavailable("--store: the names in the URL are not resolved".to_owned())
+            StoreError::Unavailable("--store: resolving the names in the URL timed out".to_owned())
         })?;
         let mut options = parsed.map_err(|error| wrong_url(&error))?;
         options.app_name.get_or_insert_with(|| "rustchat".to_owned());
@@ -220,7 +220,6 @@ impl Db {
         caught_up.map(drop)
     }
 
-    /// Renames a collection.
     pub(super) async fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
         let full = |name: &str| format!("{}.{name}", self.name());
         let command = doc! {

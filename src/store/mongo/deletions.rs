@@ -1,5 +1,5 @@
-//! Removes the content of deleted messages from their documents. Everything else in these stays,
-//! such as whether a message was read.
+//! Removes the content of deleted messages from their documents. The other fields stay, such as
+//! whether a message was read.
 
 use super::fence;
 use super::fields::{EXPORTS, MESSAGES};
@@ -13,10 +13,10 @@ use crate::wire::stored;
 use mongodb::bson::{Document, doc};
 
 impl Flush {
-    /// Writes what is left of deleted messages and exports, whose documents must exist.
+    /// Writes the placeholders of deleted messages and exports, whose documents must exist.
     ///
-    /// After a crash the deletion is applied again. It finds the exports of an edit only while that
-    /// has its content, so exports come first.
+    /// Exports come first: after a crash the deletion is applied again, and it finds the exports of
+    /// an edit only while the edit has its content.
     pub(super) async fn clear(&self, cleared: &[Cleared]) -> Result<(), StoreError> {
         let (mut in_exports, mut in_changes) = (Vec::new(), Vec::new());
         let mut in_messages = Vec::new();

@@ -27,7 +27,7 @@ pub(super) struct Directory {
     direct: BTreeMap<ConversationId, Vec<UserId>>,
     /// The names of rooms, with the `#`. A room that has ended keeps its last one.
     rooms: BTreeMap<ConversationId, String>,
-    /// Rooms whose members' documents have an earlier name.
+    /// Rooms whose members' documents still have the old room name.
     renamed: BTreeSet<ConversationId>,
     /// The names of clusters, by each of their current and former IDs.
     clusters: BTreeMap<ClusterId, String>,
@@ -80,17 +80,17 @@ impl Directory {
         reader.and_then(|user| self.marked.get(&(direct, user))).is_some_and(|read| seq <= *read)
     }
 
-    /// Records that messages are marked up to the cursor.
+    /// Records that messages are marked as read up to the cursor.
     pub(super) fn set_marked(&mut self, cursor: &Mark) {
         self.marked.insert((cursor.conversation, cursor.user), cursor.read);
     }
 
-    /// Forgets up to where messages to the cursor's user are marked.
+    /// Forgets which messages to the cursor's user are marked as read.
     pub(super) fn forget_marked_of(&mut self, cursor: &Mark) {
         self.marked.remove(&(cursor.conversation, cursor.user));
     }
 
-    /// Forgets all marks, because messages were imported.
+    /// Forgets which messages are marked as read, because messages were imported.
     pub(super) fn forget_marked(&mut self) {
         self.marked.clear();
     }

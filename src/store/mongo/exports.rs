@@ -21,9 +21,10 @@ use std::collections::BTreeMap;
 const MESSAGES: &str = "messages";
 const MARKS: &str = "marks";
 const ROOM: &str = "room";
-/// The messages that local users have written for a room of the other cluster.
+/// Field with the IDs of the messages that local users wrote for a room of the other cluster.
 pub(super) const WRITTEN_IDS: &str = "message_ids";
-/// Only if some of the messages were deleted: the chain hash up to the export, as it was before.
+/// Field that exists only if some of the messages were deleted: the chain hash up to the export,
+/// from before the deletion.
 const HASH: &str = "hash";
 
 /// The `_id` of an export; sorts by cluster and position.
@@ -98,7 +99,7 @@ pub(super) fn with_deleted(export: &Export) -> Option<Document> {
     Some(doc! { "$set": changed })
 }
 
-/// News of a room in protobuf, in hexadecimal digits.
+/// An export about a room, encoded as protobuf and then as hexadecimal digits.
 fn data(export: &Export) -> String {
     hex(&stored::encode_export(export))
 }
@@ -152,7 +153,7 @@ pub(super) struct ExportPosition {
 }
 
 impl ExportPosition {
-    /// The conversation ID that stands for this cluster in the history index.
+    /// The conversation ID that represents this cluster in the history index.
     pub(super) const fn conversation(&self) -> ConversationId {
         ConversationId::of_link(self.link)
     }
@@ -176,7 +177,7 @@ pub(super) fn place(document: &Document) -> Result<ExportPosition, StoreError> {
     })
 }
 
-/// Which of these messages were written by this export for a room of the other cluster.
+/// Those of `messages` that this export carries to a room of the other cluster.
 pub(super) fn written<'a>(
     document: &'a Document,
     messages: &'a [MessageId],

@@ -184,7 +184,7 @@ where
             return Ok(());
         }
         if found == before {
-            // Only documents written by a later owner resist the change.
+            // The change had no effect, so a later owner must have written these documents.
             return Err(taken_over(db.name()));
         }
         before.clone_from(&found);

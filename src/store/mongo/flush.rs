@@ -1,7 +1,7 @@
-//! Writes applied entries to the database, behind the commits. First messages, exports and hashes,
+//! Writes applied entries to the database in the background. First messages, exports and hashes,
 //! which are not valid yet; then the checkpoint, which makes them valid; then the documents of the
 //! small state, which people read. Every write is idempotent: if the process ends in between, the
-//! next one repeats them.
+//! next process repeats them.
 
 use super::applied;
 use super::db::Db;
@@ -42,7 +42,7 @@ pub(super) struct Flush {
     pub(super) lease: Arc<Lease>,
     pub(super) end: End,
     pub(super) state: Arc<StateWriter>,
-    /// Number of the write from which on documents of history are valid.
+    /// Number of the first write whose history documents are valid.
     pub(super) since: AtomicU64,
     /// Held while documents are written.
     pub(super) names: Mutex<Directory>,
@@ -156,8 +156,8 @@ impl Flush {
         self.mark_read(&writes, names).await
     }
 
-    /// Writes new names of rooms into the documents of their members. This comes before the
-    /// documents of the rooms, so that after a crash these still have the old name.
+    /// Writes the new names of rooms into the documents of their members. This is done before the
+    /// rooms' own documents change, so that after a crash the rename is detected and repeated.
     async fn rename_rooms(&self, names: &mut Directory) -> Result<(), StoreError> {
         let rename = |(room, name): (ConversationId, String)| {
             let old = doc! { "_id": rooms::members_of(room), "room": { "$ne": &name } };

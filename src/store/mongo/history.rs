@@ -94,7 +94,8 @@ pub(super) async fn history(
         Ok(page) => return Ok((page, cut)),
         Err(error) => error,
     };
-    // The page ends before a value that is partly removed or copied, or begins after it.
+    // A value is incomplete. If it may be partly removed or copied, the page ends before it, or
+    // begins after it if it is the first.
     let parts: Vec<_> = found.chunk_by(|a, b| a.get("first") == b.get("first")).collect();
     let mut whole = 0;
     for value in parts {
@@ -182,7 +183,7 @@ pub(super) async fn find(
         };
         let (found, cut) = counts.find(db, MESSAGES, filter, "_id", until).await?;
         if cut {
-            // The later half, because the newest matches are wanted.
+            // Too many matches: search only the newer half.
             from = to - (to - from) / 2;
             continue;
         }
@@ -277,7 +278,7 @@ pub(super) async fn exports(
 fn export_bytes(document: &Document) -> usize {
     let bodies = document.get_array("bodies").map(Vec::as_slice).unwrap_or_default();
     let bodies = bodies.iter().filter_map(|body| body.as_document()).map(body_bytes);
-    // News of rooms are encoded as a whole.
+    // An export about a room has no bodies; it is encoded in one field.
     bodies.sum::<usize>() + body_bytes(document) + MESSAGE_BYTES
 }
 

@@ -29,7 +29,7 @@ struct StoppedDatabase {
     entries: BTreeMap<u64, LogEntry>,
     /// Rows whose documents the server would write at its next start.
     pending: Vec<Row>,
-    /// Number of the write from which on documents of history are valid.
+    /// Number of the first write whose history documents are valid.
     since: u64,
 }
 
@@ -60,8 +60,8 @@ async fn at_rest(db: &Db) -> Result<Document, StoreError> {
     if fields::flag(&before, "released") {
         return Ok(before);
     }
-    // The process may have been killed, after which its beat does not change. A single change may
-    // be the last one of a process that has just ended.
+    // The owner may have been killed, in which case `beat` no longer changes. A single change may
+    // be the last renewal of a process that has just ended.
     let mut before = before;
     for _ in 0..2 {
         sleep(STORE_LEASE_RENEWAL * 3).await;
@@ -85,7 +85,7 @@ async fn read(
     let state = applied::read(db).await?;
     if state.install.is_some() {
         return Err(StoreError::Unavailable(
-            "a snapshot waits to be installed: start the server once, stop it, and look again"
+            "a snapshot waits to be installed: start the server once, stop it, and try again"
                 .to_owned(),
         ));
     }

@@ -180,7 +180,7 @@ impl Flush {
             Install::Replace => self.replace_messages(installing, &names).await?,
             Install::InPlace => self.place_imported(&names).await?,
         }
-        // All messages are in place only now.
+        // Only now are all messages in place, so they are marked as read again.
         names.forget_marked();
         self.mark_read(&cursors, &mut names).await?;
         let hash = flush::hash_document(checkpoint).into_iter().collect();
@@ -192,8 +192,8 @@ impl Flush {
         Ok(names)
     }
 
-    /// Adds the names to imported messages and removes the mark of imported documents from messages
-    /// and exports.
+    /// Adds the names to imported messages, and removes the field `imported` from messages and
+    /// exports.
     async fn place_imported(&self, names: &Directory) -> Result<(), StoreError> {
         let mut fields = doc! { "conversation": 1, "from_id": 1, "seq": 1, "entry": 1, "first": 1 };
         fields.insert(WRITTEN, 1);
@@ -234,8 +234,8 @@ impl Flush {
         Ok(counts)
     }
 
-    /// Replaces all messages and exports with those of the snapshot, also those that were copied
-    /// from other servers while it arrived.
+    /// Replaces all messages and exports with those of the snapshot. This also deletes rows that
+    /// were copied from other servers while the snapshot was being received.
     async fn replace_messages(
         &self,
         installing: &Installing,

@@ -21,7 +21,6 @@ pub(super) struct End {
     first: Arc<watch::Sender<Option<StoreError>>>,
 }
 
-/// Copies an error.
 pub(super) fn again(error: &StoreError) -> StoreError {
     match error {
         StoreError::Io(error) => {

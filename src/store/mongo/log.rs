@@ -139,7 +139,7 @@ pub(super) async fn first(db: &Db, bounds: LogBounds) -> Result<u64, StoreError>
 
 fn missing(index: u64) -> StoreError {
     StoreError::Corrupt(format!(
-        "entry {index} of the log is missing in the database, or is another one than was \
+        "entry {index} of the log is missing in the database, or differs from what was \
          acknowledged; bring this server back with `rustchat serve --rejoin`"
     ))
 }

@@ -4,8 +4,8 @@
 //! `_id` consists of the conversation and the seq, so a page of a conversation is a range of IDs.
 //! `entry`, `first`, `run_first` and `run_last` record the position in the log: the entry's index,
 //! the entry's first `seq` in the conversation, and the first and last send number of the run. With
-//! them every row of history can be rebuilt, byte for byte. In rooms, so can `from`: it is the name
-//! that the run has.
+//! them every row of history can be rebuilt, byte for byte. In rooms, `from` is needed for that
+//! too: it is the sender's name as stored in the run.
 
 use super::documents::Directory;
 use super::fields::{self, FieldReader, date, hex, int};
@@ -102,8 +102,8 @@ pub(super) fn new_body(body: &Body) -> Document {
     doc! { "$set": fields, "$unset": others }
 }
 
-/// Adds fields for queries by people: in a direct conversation the sender, the recipient and
-/// whether the message was read; in a room its name.
+/// Adds fields for people's queries: in a direct conversation the sender, the recipient and whether
+/// the message was read; in a room the room's name.
 pub(super) fn address(
     document: &mut Document,
     conversation: ConversationId,

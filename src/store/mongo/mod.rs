@@ -5,7 +5,7 @@
 //! No write needs a transaction: every write is idempotent, the one that makes the others valid
 //! comes last, and documents that are not valid yet are not read. `owner` decides which process may
 //! write, `fence` prevents late copies of a write from undoing newer ones, `writer` writes the log,
-//! and `flush` writes the state behind the commits.
+//! and `flush` writes the state in the background.
 
 mod accounts;
 mod applied;
@@ -104,8 +104,8 @@ fn database_name(place: &DatabaseLocation) -> String {
     format!("rustchat_{cluster}_{}", place.node_id)
 }
 
-/// Opens the node's database, or creates it. If another process may still hold it, waits until that
-/// is clear.
+/// Opens the node's database, or creates it. If another process has claimed it, first waits to see
+/// whether that process is alive.
 ///
 /// # Errors
 /// `NotOurs` if another process uses it, it belongs to another cluster or node, or it refuses user
@@ -201,7 +201,7 @@ impl Mongo {
     }
 }
 
-/// Repeats a read that finds damage: it may have met a row that was being copied, in a slot that
+/// Retries a read once if it reports damage: it may have seen a partly copied row, in a slot that
 /// became complete meanwhile.
 async fn confirmed<T, F>(read: impl Fn() -> F) -> Result<T, StoreError>
 where

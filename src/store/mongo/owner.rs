@@ -104,7 +104,7 @@ impl Holder {
     }
 }
 
-/// The state of the holder, judged by its beat.
+/// Whether the owner is alive, judged by the changes of `beat`.
 #[derive(Debug, PartialEq, Eq)]
 enum SeenOwner {
     Alive,
@@ -112,7 +112,7 @@ enum SeenOwner {
     Unclear,
 }
 
-/// Watches the beat of the process that holds the database.
+/// Watches the `beat` field of the process that owns the database.
 #[derive(Debug, Default)]
 struct OwnerWatch {
     /// The last epoch and beat, and since when they have not changed.

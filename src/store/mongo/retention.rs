@@ -9,9 +9,11 @@ use crate::store::{Removal, StoreError};
 use mongodb::bson::{Document, doc};
 
 impl Flush {
-    /// See [`crate::store::Store::remove`]. Exports are found by their messages, so these go last.
+    /// See [`crate::store::Store::remove`]. The messages are deleted last, because their exports
+    /// are found through them.
     pub(super) async fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
-        // The documents of the state must have the cut or release first, see `may_be_partial`.
+        // The state's documents must record the removal or the released slots first; see
+        // `may_be_partial`.
         self.state.persist().await?;
         drop(self.names.lock().await);
         self.clear(&removal.cleared).await?;
@@ -34,9 +36,9 @@ impl Flush {
     }
 }
 
-/// Whether the row of these messages, which are in order of seq, is cut off or outside the complete
-/// slots. Some may be missing then: neither deleting nor copying them is atomic, and a late write
-/// can restore a part.
+/// Whether the row of these messages, which are in order of seq, may lack some: it was removed by
+/// retention, or is outside the complete slots. Neither deleting nor copying a row's documents is
+/// atomic, and a late write can restore some of them.
 pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bool, StoreError> {
     let Some(last) = documents.last().map(messages::place).transpose()? else { return Ok(false) };
     if !shards::complete_slots(db).await?.touches(last.conversation, (last.first, last.seq)) {

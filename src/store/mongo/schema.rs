@@ -46,7 +46,7 @@ pub(super) async fn make(db: &Db) -> Result<(), StoreError> {
 
 fn all() -> Vec<(&'static str, Document)> {
     let mut all: Vec<_> = OF_MESSAGES.into_iter().map(|of| (MESSAGES, index(of))).collect();
-    // Finds the edits of a message, and its answers.
+    // Finds the edits, deletions and replies that refer to a message.
     let references = doc! { "name": "refers_to", "key": { "refers_to": 1 }, "sparse": true };
     all.push((MESSAGES, references));
     // Finds what was written for rooms of other clusters.

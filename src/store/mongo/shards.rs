@@ -86,7 +86,8 @@ impl Flush {
                 document.insert("read", true);
             }
         }
-        // Readers notice a row that lacks its first message, but not one that lacks its last.
+        // Written backwards: readers detect a row that lacks its first message, but not one that
+        // lacks its last.
         documents.reverse();
         self.put_messages(documents).await
     }

@@ -98,8 +98,8 @@ impl Writer {
         };
         let documents: Vec<Document> = entries.iter().map(document).collect();
         let there = fence::insert(&self.db, &self.lease, LOG, documents).await?;
-        // Left by an earlier attempt, a truncation or an earlier owner. Those of a later owner are
-        // not replaced.
+        // Existing documents were left by an earlier attempt, a truncation or an earlier owner.
+        // Those of a later owner are not replaced.
         let own = doc! { "epoch": { "$lte": int(self.lease.epoch) } };
         if fence::replace(&self.db, &self.lease, LOG, there, &own).await? > 0 {
             return Err(lease::taken_over(self.db.name()));

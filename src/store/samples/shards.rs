@@ -26,7 +26,7 @@ impl Sample {
         self.step(&[Command::SetFormat(SHARDS_FORMAT), Command::Shards(plan)])
     }
 
-    /// Lets alice's conversation with bob go on after this seq.
+    /// Continues alice's conversation with bob after this seq.
     pub(in crate::store) fn skip_to(&mut self, last_seq: u64) {
         let mut state = State::default();
         for mut row in self.state.rows() {

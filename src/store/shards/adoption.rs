@@ -21,9 +21,9 @@ impl<'a> Adoption<'a> {
         Self { store, installs: store.upkeep().installs() }
     }
 
-    /// Stores values of [`Store::history`], without what the store knows to be deleted. Rows that
-    /// it has stay as they are. Returns false and stores nothing if a snapshot was installed since
-    /// [`Adoption::begin`], or if a row's entry is not committed yet.
+    /// Stores values of [`Store::history`], without content that the store knows to be deleted.
+    /// Rows that it already has keep their content. Returns false and stores nothing if a snapshot
+    /// was installed since [`Adoption::begin`], or if a row's entry is not committed yet.
     ///
     /// # Errors
     /// The store failed, or a value cannot be read.

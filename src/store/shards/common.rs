@@ -1,5 +1,6 @@
-//! Finds the rows that every server stores. Each server needs all edits and deletions. It also has
-//! all exports, which a deletion or retention finds only through the row of their message.
+//! Finds the common rows, which every server stores: those with edits or deletions, and those with
+//! exported messages. Every server has all exports, and a deletion or retention finds an export
+//! only through the row of its message.
 
 use crate::chat::ids::{DeviceId, Group, MessageId};
 use crate::chat::link::{Export, Link};
@@ -72,8 +73,8 @@ impl Exported {
         }));
     }
 
-    /// Adds the messages of local users that get their places in rooms of another cluster. Earlier
-    /// entries have exported them.
+    /// Adds the messages of local users that this entry appends to copies of another cluster's
+    /// rooms. Earlier entries have exported them.
     fn add_placed(&mut self, owner: &Link, writes: &[Write]) {
         let copies = writes.iter().filter_map(|write| match write {
             Write::Room(room) if room.original?.link == owner.number => Some(room.id),

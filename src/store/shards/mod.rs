@@ -1,5 +1,5 @@
-//! Lets a store hold a part of the history: the rows that touch its slots, and the common ones.
-//! Every row that a store has is valid, also outside its slots.
+//! Lets a store hold a part of the history: the rows that touch its slots, and the common rows,
+//! which every server stores. Every row that a store has is valid, even outside its slots.
 
 mod adoption;
 mod common;

@@ -35,7 +35,7 @@ pub(crate) async fn shed(
         return Ok(Shed::Step { next: from.max(to.saturating_add(1)), bytes: 0 });
     }
     let Some(_removing) = store.upkeep().remove().await else { return Ok(Shed::Pinned) };
-    // Rows of later entries belong to a snapshot, or are committed meanwhile.
+    // Rows of later entries are kept: they belong to a snapshot, or are being committed.
     let applied = store.checkpoint().applied.map_or(0, |id| id.index);
     let mut page = store.history(conversation, from, to, 1).await?;
     if let Some(&(first, _)) = page.first() {

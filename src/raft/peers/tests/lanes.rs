@@ -130,7 +130,7 @@ async fn some_of_the_log_wait_together_and_what_is_forwarded_alone() {
         all = within(DEADLINE, "as many as may have begun", all) => drop(all.unwrap()),
         answer = open.next() => panic!("the gate is closed: {answer:?}"),
     }
-    // Gives one call too many the time to begin.
+    // If one call too many could start, it would do so during this round trip.
     one.call(2, MessageKind::Heartbeat, Bytes::new(), DEADLINE).await.unwrap();
     assert_eq!(kinds.map(begun), [PEER_APPENDS, 1]);
     gate.open.send_replace(true);

@@ -62,7 +62,7 @@ async fn a_peer_with_the_wrong_node_id_is_refused() {
     let mut wrong = nodes.clone();
     wrong[1].host.clone_from(&nodes[2].host);
     let (one, three) = (start(1, &wrong, gate.clone()), start(3, &nodes, gate.clone()));
-    until_refused(&one, 2, false, "it looks for server 2, this is server 3").await;
+    until_refused(&one, 2, false, "it expects server 2, but this is server 3").await;
     until_usable(&one, 3, DEADLINE).await;
     assert_eq!(one.peers().borrow().keys().copied().collect::<Vec<_>>(), [3]);
     assert_eq!(three.peers().borrow().keys().copied().collect::<Vec<_>>(), [1]);

@@ -58,7 +58,7 @@ impl Scenario {
         Self { samples, steps, peer, replaced }
     }
 
-    /// Brings a store from any point of the story to its end.
+    /// Runs the scenario from wherever the store is to its end.
     pub(super) async fn go_on(
         &self,
         store: &dyn Store,
@@ -146,7 +146,7 @@ impl Scenario {
 }
 
 impl Scenario {
-    /// Checks what must hold at the end of the story.
+    /// Checks what must hold at the end of the scenario.
     pub(super) async fn check_end(&self, store: &dyn Store, at: u64) {
         let last = self.samples.last().unwrap().checkpoint.applied;
         self.check(store, &Promised { vote: Some(VOTE), last }, at).await;
@@ -167,8 +167,8 @@ async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
     all
 }
 
-/// Runs the story until it is killed after `at` writes, then again to its end. Returns false if it
-/// ended first, because it has fewer writes.
+/// Runs the scenario until the store is killed after `at` writes, then again to its end. Returns
+/// false if the scenario has fewer writes.
 async fn killed_after(story: &Scenario, at: u64) -> bool {
     let database = Database::fresh();
     let promised = Mutex::new(Promised::default());
@@ -228,8 +228,8 @@ async fn catch_up(store: &dyn Store, steps: Vec<SampleEntry>) -> Result<(), Stor
     store.persist().await
 }
 
-/// Deletes messages until the store is killed after `at` writes, then goes on. Returns false if it
-/// ended first.
+/// Deletes messages until the store is killed after `at` writes, then restarts it and finishes.
+/// Returns false if there are fewer writes.
 async fn killed_while_deleting(at: u64) -> bool {
     let (database, peer, mut sample) = (Database::fresh(), Memory::new(2), Sample::new());
     take_all(&peer, sample.secrets()).await;
