@@ -12,7 +12,7 @@ const POSTS: usize = 4096;
 
 /// A post that this server has answered with success.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Answered {
+pub(crate) struct AcceptedPost {
     pub hook: DeviceId,
     pub words: u64,
     pub round: u64,
@@ -21,7 +21,7 @@ pub(crate) struct Answered {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Rounds(VecDeque<Answered>);
+pub(crate) struct Rounds(VecDeque<AcceptedPost>);
 
 impl Rounds {
     /// The round of a request whose text has the hash `words`.
@@ -32,7 +32,7 @@ impl Rounds {
         last.map_or(0, |(others, post)| post.round + u64::from(others > 0))
     }
 
-    pub(crate) fn add(&mut self, post: Answered) {
+    pub(crate) fn add(&mut self, post: AcceptedPost) {
         if self.0.len() == POSTS {
             self.0.pop_front();
         }

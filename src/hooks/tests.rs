@@ -1,6 +1,6 @@
 //! Payloads that follow the senders' documented schemas, and seeded property tests.
 
-use super::rounds::{Answered, Rounds};
+use super::rounds::{AcceptedPost, Rounds};
 use super::*;
 use crate::chat::ids::DeviceId;
 use crate::chat::scripts::seeds;
@@ -82,7 +82,7 @@ fn words_get_a_new_round_only_when_they_come_back_after_others() {
     let seen = [(1, 7), (2, 8), (1, 7), (1, 8), (1, 7), (1, 7), (1, 8)].map(|(hook, words)| {
         let hook = DeviceId([hook; 16]);
         let round = rounds.of(hook, words, now);
-        rounds.add(Answered { hook, words, round, until });
+        rounds.add(AcceptedPost { hook, words, round, until });
         round
     });
     assert_eq!(seen, [0, 0, 0, 0, 1, 1, 1]);

@@ -108,7 +108,7 @@ impl SessionQueue {
 }
 
 struct SessionEntry {
-    flags: Arc<SessionQueue>,
+    session_queue: Arc<SessionQueue>,
     device: Option<DeviceId>,
     user: Option<UserId>,
     /// The session's own epoch, once it is logged in.
@@ -136,7 +136,7 @@ pub struct Hub {
 /// A session's end of the hub. Dropping it removes the session.
 pub struct Mailbox {
     id: SessionId,
-    flags: Arc<SessionQueue>,
+    session_queue: Arc<SessionQueue>,
     hub: Hub,
 }
 
@@ -144,12 +144,12 @@ impl Hub {
     /// Adds a session, which gets no events yet.
     #[must_use]
     pub fn attach(&self) -> Mailbox {
-        let flags = Arc::<SessionQueue>::default();
+        let session_queue = Arc::<SessionQueue>::default();
         let mut tables = self.lock();
         tables.last += 1;
         let id = tables.last;
         let entry = SessionEntry {
-            flags: Arc::clone(&flags),
+            session_queue: Arc::clone(&session_queue),
             device: None,
             user: None,
             epoch: None,
@@ -157,7 +157,7 @@ impl Hub {
         };
         tables.sessions.insert(id, entry);
         drop(tables);
-        Mailbox { id, flags, hub: self.clone() }
+        Mailbox { id, session_queue, hub: self.clone() }
     }
 
     /// The number of sessions that are logged in.
@@ -170,34 +170,34 @@ impl Hub {
     /// entry is visible in the state and the store.
     pub fn publish(&self, index: u64, notes: Vec<(Audience, SessionEvent)>) {
         let mut tables = self.lock();
-        let mut told: BTreeMap<SessionId, Vec<SessionEvent>> = BTreeMap::new();
+        let mut by_session: BTreeMap<SessionId, Vec<SessionEvent>> = BTreeMap::new();
         for (audience, note) in notes {
             match audience {
                 Audience::Device(device) => {
                     if let Some(id) = tables.devices.get(&device) {
-                        told.entry(*id).or_default().push(note);
+                        by_session.entry(*id).or_default().push(note);
                     }
                 }
                 Audience::LoggingIn(device) => {
                     for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        told.entry(*id).or_default().push(note.clone());
+                        by_session.entry(*id).or_default().push(note.clone());
                     }
                 }
                 Audience::Attached(device, epoch) => {
                     tables.end_older_sessions(device, epoch);
                     for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        told.entry(*id).or_default().push(note.clone());
+                        by_session.entry(*id).or_default().push(note.clone());
                     }
                 }
                 Audience::Revoked(device, epoch) => tables.revoke(device, epoch),
                 Audience::Users(users) => {
                     for id in tables.sessions_of(&users) {
-                        told.entry(id).or_default().push(note.clone());
+                        by_session.entry(id).or_default().push(note.clone());
                     }
                 }
             }
         }
-        for (id, notes) in told {
+        for (id, notes) in by_session {
             if let Some(entry) = tables.sessions.get(&id) {
                 entry.push_events(index, notes);
             }
@@ -205,13 +205,13 @@ impl Hub {
     }
 
     /// Adds presence updates for the subscribed sessions of these users. `users` must be sorted.
-    pub(crate) fn tell_presence(&self, users: &[UserId], tell: impl Fn(&mut PresenceNews)) {
+    pub(crate) fn queue_presence(&self, users: &[UserId], tell: impl Fn(&mut PresenceNews)) {
         let tables = self.lock();
         for id in tables.sessions_of(users) {
             let Some(entry) = tables.sessions.get(&id) else { continue };
-            if let Some(news) = entry.flags.presence().as_mut() {
+            if let Some(news) = entry.session_queue.presence().as_mut() {
                 tell(news);
-                entry.flags.wake.notify_one();
+                entry.session_queue.wake.notify_one();
             }
         }
     }
@@ -219,8 +219,8 @@ impl Hub {
     /// Makes every session catch up, because the state was replaced.
     pub fn mark_all_behind(&self) {
         for entry in self.lock().sessions.values() {
-            entry.flags.behind.store(true, Ordering::Release);
-            entry.flags.wake.notify_one();
+            entry.session_queue.behind.store(true, Ordering::Release);
+            entry.session_queue.wake.notify_one();
         }
     }
 
@@ -277,8 +277,8 @@ impl Sessions {
     /// Ends the device's session.
     fn revoke(&mut self, device: DeviceId, epoch: u64) {
         if let Some(entry) = self.devices.get(&device).and_then(|id| self.sessions.get(id)) {
-            entry.flags.revoked.store(true, Ordering::Release);
-            entry.flags.wake.notify_one();
+            entry.session_queue.revoked.store(true, Ordering::Release);
+            entry.session_queue.wake.notify_one();
         }
         self.end_older_sessions(device, epoch);
     }
@@ -300,17 +300,17 @@ impl SessionEntry {
     /// Ends the session if its device has a newer one.
     fn check_epoch(&self) {
         if self.epoch.is_some_and(|own| own < self.newest) {
-            self.flags.replaced.store(true, Ordering::Release);
-            self.flags.wake.notify_one();
+            self.session_queue.replaced.store(true, Ordering::Release);
+            self.session_queue.wake.notify_one();
         }
     }
 
     fn push_events(&self, index: u64, mut events: Vec<SessionEvent>) {
-        if self.flags.behind.load(Ordering::Acquire) {
+        if self.session_queue.behind.load(Ordering::Acquire) {
             return;
         }
         let mut bytes = 0;
-        let queued = self.flags.queued.load(Ordering::Acquire);
+        let queued = self.session_queue.queued.load(Ordering::Acquire);
         for note in &mut events {
             let SessionEvent::Posted(posted) = note else { continue };
             let own = posted.only.is_some() && posted.only == self.device;
@@ -324,12 +324,12 @@ impl SessionEntry {
                 bytes += length;
             }
         }
-        self.flags.queued.fetch_add(bytes, Ordering::AcqRel);
-        if !self.flags.push(SessionEvents { index, events }) {
-            self.flags.queued.fetch_sub(bytes, Ordering::AcqRel);
-            self.flags.behind.store(true, Ordering::Release);
+        self.session_queue.queued.fetch_add(bytes, Ordering::AcqRel);
+        if !self.session_queue.push(SessionEvents { index, events }) {
+            self.session_queue.queued.fetch_sub(bytes, Ordering::AcqRel);
+            self.session_queue.behind.store(true, Ordering::Release);
         }
-        self.flags.wake.notify_one();
+        self.session_queue.wake.notify_one();
     }
 }
 
@@ -381,13 +381,13 @@ impl Mailbox {
         if there.is_some() {
             return there;
         }
-        self.flags.wake.notified().await;
+        self.session_queue.wake.notified().await;
         take.then(|| self.try_next()).flatten()
     }
 
     /// Returns the next delivery without waiting.
     pub fn try_next(&mut self) -> Option<SessionEvents> {
-        let delivery = self.flags.pop()?;
+        let delivery = self.session_queue.pop()?;
         self.taken(&delivery);
         Some(delivery)
     }
@@ -396,17 +396,18 @@ impl Mailbox {
     /// after this call: later changes arrive as deliveries.
     #[must_use]
     pub fn take_behind(&self) -> bool {
-        self.flags.lock().is_empty() && self.flags.behind.swap(false, Ordering::AcqRel)
+        self.session_queue.lock().is_empty()
+            && self.session_queue.behind.swap(false, Ordering::AcqRel)
     }
 
     /// Subscribes the session to presence updates, or unsubscribes it.
     pub(crate) fn watch_presence(&self, wanted: bool) {
-        *self.flags.presence() = wanted.then(Box::default);
+        *self.session_queue.presence() = wanted.then(Box::default);
     }
 
     /// Takes the presence updates since the last call.
     pub(crate) fn take_presence(&self) -> Option<PresenceNews> {
-        let mut news = self.flags.presence();
+        let mut news = self.session_queue.presence();
         let news = news.as_mut().filter(|news| !news.is_empty())?;
         Some(std::mem::take(&mut **news))
     }
@@ -414,12 +415,12 @@ impl Mailbox {
     /// Whether a newer connection of the device has replaced this one.
     #[must_use]
     pub fn replaced(&self) -> bool {
-        self.flags.replaced.load(Ordering::Acquire)
+        self.session_queue.replaced.load(Ordering::Acquire)
     }
 
     #[must_use]
     pub fn revoked(&self) -> bool {
-        self.flags.revoked.load(Ordering::Acquire)
+        self.session_queue.revoked.load(Ordering::Acquire)
     }
 
     fn taken(&self, delivery: &SessionEvents) {
@@ -427,7 +428,7 @@ impl Mailbox {
             SessionEvent::Posted(Posted { push: Some(push), .. }) => push.len(),
             _ => 0,
         });
-        self.flags.queued.fetch_sub(bytes.sum(), Ordering::AcqRel);
+        self.session_queue.queued.fetch_sub(bytes.sum(), Ordering::AcqRel);
     }
 }
 

@@ -142,8 +142,8 @@ pub(super) async fn accept_for<P: Protocol>(
                 tasks.spawn(serve(protocol.clone(), ctx, listener, stream, peer, permits));
             }
             _ => {
-                if let Ok(place) = Arc::clone(&turned_away).try_acquire_owned() {
-                    tasks.spawn(reject::<P>(listener.clone(), stream, place));
+                if let Ok(permit) = Arc::clone(&turned_away).try_acquire_owned() {
+                    tasks.spawn(reject::<P>(listener.clone(), stream, permit));
                 }
             }
         }
@@ -175,10 +175,10 @@ async fn serve(
 async fn reject<P: Protocol>(
     listener: ClientListener,
     stream: TcpStream,
-    place: OwnedSemaphorePermit,
+    permit: OwnedSemaphorePermit,
 ) {
     let told = async { P::reject(listener.handshake(stream).await?).await };
     let told = timeout(CLOSE_TIMEOUT, told).await;
     tracing::debug!(?told, "too many connections: a client must retry");
-    drop(place);
+    drop(permit);
 }

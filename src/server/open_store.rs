@@ -73,34 +73,34 @@ fn database_location(config: &ServerConfig, url: &str) -> DatabaseLocation {
 /// With `rejoin`, moves damaged data aside. Data of another cluster than `nodes.conf` names is
 /// opened: the other servers know which of the two is right.
 async fn open_mongo(
-    place: &DatabaseLocation,
+    location: &DatabaseLocation,
     rejoin: bool,
     again: bool,
 ) -> Result<(Arc<dyn Store>, bool), StoreError> {
     if again {
-        return Ok((mongo::reopen(place).await?, false));
+        return Ok((mongo::reopen(location).await?, false));
     }
     if !rejoin {
-        return Ok((mongo::open(place).await?, false));
+        return Ok((mongo::open(location).await?, false));
     }
-    let fresh = mongo::is_empty(place).await?;
-    match mongo::open(place).await {
+    let fresh = mongo::is_empty(location).await?;
+    match mongo::open(location).await {
         Err(StoreError::Corrupt(why)) => {
             tracing::warn!(why, "the data is damaged");
-            move_documents_aside(place).await?;
-            Ok((mongo::open(place).await?, true))
+            move_documents_aside(location).await?;
+            Ok((mongo::open(location).await?, true))
         }
-        Err(StoreError::NotOurs(_)) if place.cluster.is_some() => {
-            let any = DatabaseLocation { cluster: None, ..place.clone() };
+        Err(StoreError::NotOurs(_)) if location.cluster.is_some() => {
+            let any = DatabaseLocation { cluster: None, ..location.clone() };
             Ok((mongo::open(&any).await?, false))
         }
         opened => Ok((opened?, fresh)),
     }
 }
 
-async fn move_documents_aside(place: &DatabaseLocation) -> Result<(), StoreError> {
+async fn move_documents_aside(location: &DatabaseLocation) -> Result<(), StoreError> {
     if let Some(to) =
-        mongo::move_aside(&DatabaseLocation { cluster: None, ..place.clone() }).await?
+        mongo::move_aside(&DatabaseLocation { cluster: None, ..location.clone() }).await?
     {
         tracing::warn!(to, "moved the old data aside; joining as a new member");
     }

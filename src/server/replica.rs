@@ -98,7 +98,7 @@ pub struct Replica {
     first_items: Vec<Bytes>,
     /// Apply times of batches of entries.
     times: metrics::Histogram,
-    cases: Option<mpsc::Sender<quarantine::Case>>,
+    cases: Option<mpsc::Sender<quarantine::PoisonCase>>,
 }
 
 impl Replica {
@@ -143,7 +143,7 @@ impl Replica {
     /// Uses the creation time of the server's keys as a lower bound for the current time: the
     /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
     #[must_use]
-    pub fn younger_than(self, keys: Option<Arc<NodeKeys>>) -> Self {
+    pub fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
         let past_ms = keys.map_or(0, |keys| keys.made_ms());
         Self { past_ms, ..self }
     }

@@ -150,7 +150,7 @@ async fn open_admin(
         }
         tasks.spawn(admin::serve(ClientListener::new(listener), state, stop.clone()));
         tasks.spawn(async move {
-            stop.run_until_cancelled(admin::keep()).await;
+            stop.run_until_cancelled(admin::run_upkeep()).await;
         });
     }
     tasks.close();
@@ -275,7 +275,7 @@ impl Supervisor {
             replica.set_founding_id(cluster);
         }
         let keys = self.config.keys.as_ref().map(|keys| keys.keys());
-        Ok((replica.younger_than(keys), state))
+        Ok((replica.with_earliest_time(keys), state))
     }
 
     /// Serves until the node stops or the server is stopped.
@@ -435,12 +435,12 @@ impl Supervisor {
         tasks.spawn(integrity::watch(Arc::clone(ctx)));
         tasks.spawn(watchers::disk(Arc::clone(ctx)));
         tasks.spawn(watchers::drained(Arc::clone(ctx), drained));
-        let seek = DiscoveryConfig {
+        let discovery_config = DiscoveryConfig {
             port: self.config.discovery_port,
             addresses: self.config.links.clone(),
             trust_new: self.config.trust_new_links,
         };
-        tasks.spawn(discovery::run(Arc::clone(ctx), seek));
+        tasks.spawn(discovery::run(Arc::clone(ctx), discovery_config));
         if let Some(port) = self.config.discovery_port {
             tasks.spawn(watchers::discovery(Arc::clone(ctx), port));
         }

@@ -100,12 +100,12 @@ impl Running {
     }
 }
 
-struct Wire {
+struct RawClient {
     reader: Reader,
     writer: Writer,
 }
 
-impl Wire {
+impl RawClient {
     async fn open(server: &Running) -> Self {
         let stream = TcpStream::connect(server.address).await.unwrap();
         let (reader, writer) = frames(stream, limits::FRAME_SERVER).unwrap();
@@ -134,10 +134,10 @@ impl Wire {
 }
 
 /// A connection that got its welcome. Retries until there is a leader.
-async fn welcomed(server: &Running, device: u8) -> Wire {
+async fn welcomed(server: &Running, device: u8) -> RawClient {
     let until = Instant::now() + DEADLINE;
     loop {
-        let mut wire = Wire::open(server).await;
+        let mut wire = RawClient::open(server).await;
         wire.say(&ClientMsg::Hello(Hello {
             min: 1,
             max: 1,
@@ -161,7 +161,7 @@ fn credentials(name: &str, password: &str) -> Credentials {
     Credentials { name, password, ..Credentials::default() }
 }
 
-async fn authenticated(wire: &mut Wire) -> (UserId, Bytes) {
+async fn authenticated(wire: &mut RawClient) -> (UserId, Bytes) {
     wire.find(|message| match message {
         ServerMsg::Authenticated { user, token, .. } => Some((user, token)),
         ServerMsg::Refused { refusal, .. } => panic!("{refusal}"),
@@ -170,12 +170,12 @@ async fn authenticated(wire: &mut Wire) -> (UserId, Bytes) {
     .await
 }
 
-async fn resumed(wire: &mut Wire) -> Ready {
+async fn resumed(wire: &mut RawClient) -> Ready {
     wire.say(&ClientMsg::Resume { cursor: Cursor::default(), have: Vec::new() }).await;
     wire.find(|m| if let ServerMsg::Ready(ready) = m { Some(ready) } else { None }).await
 }
 
-async fn registered(server: &Running, name: &str, device: u8) -> (Wire, UserId, Bytes) {
+async fn registered(server: &Running, name: &str, device: u8) -> (RawClient, UserId, Bytes) {
     let mut wire = welcomed(server, device).await;
     wire.say(&ClientMsg::Register(credentials(name, "secret"))).await;
     let (user, token) = authenticated(&mut wire).await;
@@ -189,7 +189,7 @@ fn messages(first_number: u64, to: UserId, bodies: Vec<Body>) -> ClientMsg {
 }
 
 /// Waits until every number up to `upto` is acknowledged.
-async fn acked(wire: &mut Wire, upto: u64) -> Vec<Outcome> {
+async fn acked(wire: &mut RawClient, upto: u64) -> Vec<Outcome> {
     let mut outcomes = Vec::new();
     wire.find(|message| {
         let ServerMsg::Ack(ack) = message else { return None };
@@ -201,7 +201,7 @@ async fn acked(wire: &mut Wire, upto: u64) -> Vec<Outcome> {
 }
 
 /// Reads pushes up to `upto`. Their seqs must be consecutive.
-async fn pushed(wire: &mut Wire, after: u64, upto: u64) -> ConversationId {
+async fn pushed(wire: &mut RawClient, after: u64, upto: u64) -> ConversationId {
     let mut last = after;
     wire.find(|message| {
         let ServerMsg::Push { runs, .. } = message else { return None };
@@ -312,7 +312,7 @@ async fn frames_before_login_are_limited_and_shutdown_is_announced() {
     stranger.writer.flush_all().await.unwrap();
     let end = timeout(DEADLINE, stranger.reader.next()).await.expect("an end in time");
     assert!(!matches!(end, Ok(Some(_))), "{end:?}");
-    let mut asker = Wire::open(&server).await;
+    let mut asker = RawClient::open(&server).await;
     let hello = |purpose| {
         let device = None;
         let (min, max, features) = (1, 1, 0);

@@ -2,8 +2,8 @@
 //! success as every member does: from the room's history.
 
 use super::channels::Channel;
-use super::news::News;
 use super::steps::{REQUEST, Step, Waiting};
+use super::updates::Update;
 use super::{Refusable, Translator, View};
 use crate::chat::command::{RoomAction, RoomSetting};
 use crate::chat::ids::{ConversationId, UserId};
@@ -152,7 +152,7 @@ impl Translator {
         }
         if self.shown(room.row.id).is_none() {
             self.rooms.remove(&room.row.id);
-            self.news.push_back(News::Room(room.row.id));
+            self.updates.push_back(Update::Room(room.row.id));
         }
         Ok(None)
     }

@@ -1,7 +1,7 @@
 //! Keeps the client's channels the same as the user's rooms, and lists rooms and their members.
 
-use super::news::News;
 use super::steps::Waiting;
+use super::updates::Update;
 use super::{Refusable, Translator};
 use crate::chat::ids::ConversationId;
 use crate::chat::name::RoomName;
@@ -57,13 +57,13 @@ impl Translator {
         room.ok_or_else(|| self.numeric(ERR_NOSUCHCHANNEL, &[channel], "There is no such room"))
     }
 
-    pub(super) fn tell_room(&mut self, state: &State, id: ConversationId) {
-        let lines = state.room(id).and_then(|room| self.room_news(state, room));
+    pub(super) fn write_room(&mut self, state: &State, id: ConversationId) {
+        let lines = state.room(id).and_then(|room| self.room_update_lines(state, room));
         let is_reply = self.is_changing();
         lines.into_iter().flatten().for_each(|line| self.write(line, is_reply));
     }
 
-    fn room_news(&mut self, state: &State, room: &RoomState) -> Option<Vec<Line>> {
+    fn room_update_lines(&mut self, state: &State, room: &RoomState) -> Option<Vec<Line>> {
         let (id, role, channel) = (room.row.id, room.role(self.user), names::channel(room));
         let part = |name: &str| Line::new(&names::source(&self.nick), "PART").param(name);
         match (self.rooms.get(&id), role.is_present()) {
@@ -79,7 +79,7 @@ impl Translator {
                 self.rooms.remove(&id);
                 self.read_times.remove(&id);
                 // The user may be invited again by now.
-                self.news.push_front(News::Room(id));
+                self.updates.push_front(Update::Room(id));
                 Some(lines)
             }
             (Some(Channel::Invited), false) if role == RoomRole::Invited => None,
@@ -172,7 +172,8 @@ impl Translator {
     }
 
     pub(super) fn on_list(&mut self, filter: &str) {
-        self.news.push_back(News::Rooms(RoomListing { filter: filter.to_owned(), after: None }));
+        self.updates
+            .push_back(Update::Rooms(RoomListing { filter: filter.to_owned(), after: None }));
     }
 
     /// Lists the next rooms. Returns whether they were the last.

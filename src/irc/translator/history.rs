@@ -1,6 +1,6 @@
 //! `CHATHISTORY`: pages of a conversation, and the conversations with recent messages.
 
-use super::news::News;
+use super::updates::Update;
 use super::{Refusable, Translator};
 use crate::chat::ids::MessageId;
 use crate::chat::message::Run;
@@ -64,7 +64,7 @@ impl Translator {
             let events = self.caps.has(Cap::EventPlayback);
             let deletions = self.caps.has(Cap::Redaction);
             let selection = Selection { conversation, from, towards, limit, events, deletions };
-            self.news.push_back(News::History(Box::new(selection), target.clone()));
+            self.updates.push_back(Update::History(Box::new(selection), target.clone()));
         } else if names::find_user(state, target).is_some() || names::service(target).is_some() {
             self.begin_batch(&["chathistory", target]);
         } else {
@@ -82,11 +82,11 @@ impl Translator {
         let (id, start) = self.out.batch_start(&self.server, params);
         self.out.reply(start);
         self.out.end_response();
-        self.news.push_front(News::Line(self.out.batch_end(id)));
+        self.updates.push_front(Update::Line(self.out.batch_end(id)));
         Some(id)
     }
 
-    pub(super) fn tell_history(&mut self, selection: Selection, target: &str) {
+    pub(super) fn write_history(&mut self, selection: Selection, target: &str) {
         let Some(answer) = self.read(Query::History(selection)) else { return };
         if answer.is_unavailable {
             let params = ["CHATHISTORY", "MESSAGE_ERROR", "*", target];
@@ -94,7 +94,7 @@ impl Translator {
         }
         let batch = self.begin_batch(&["chathistory", target]);
         for run in answer.runs.into_iter().rev() {
-            self.news.push_front(News::Fetched(run, batch));
+            self.updates.push_front(Update::Fetched(run, batch));
         }
     }
 
@@ -102,7 +102,7 @@ impl Translator {
         self.fail(params, "The servers that hold these messages are down: try again later")
     }
 
-    pub(super) fn tell_fetched(&mut self, state: &State, run: &Run, batch: Option<u64>) {
+    pub(super) fn write_fetched(&mut self, state: &State, run: &Run, batch: Option<u64>) {
         let Some((envelope, body)) = self.envelope(state, run).zip(run.bodies.first()) else {
             return;
         };

@@ -16,7 +16,7 @@ pub(super) struct Keepalive {
     /// Whether a `PONG` advances the device's replay position.
     pub confirms: bool,
     /// Messages were written since the session last caught up.
-    pub has_news: bool,
+    pub has_new_messages: bool,
     heard: Instant,
     /// A `PING` was sent after the client's last command.
     pinged: bool,
@@ -29,7 +29,7 @@ impl Keepalive {
     pub(super) const fn new(heard: Instant) -> Self {
         Self {
             confirms: false,
-            has_news: false,
+            has_new_messages: false,
             heard,
             pinged: false,
             written: 0,
@@ -42,7 +42,7 @@ impl Keepalive {
     }
 
     pub(super) fn on_caught_up(&mut self, index: u64, now: Instant) {
-        if std::mem::take(&mut self.has_news) && self.confirms {
+        if std::mem::take(&mut self.has_new_messages) && self.confirms {
             self.confirm_at.get_or_insert(now + CONFIRM_DELAY);
         }
         if self.confirm_at.is_some() {

@@ -1,7 +1,7 @@
 //! A connection up to the welcome: capabilities, nick, and the login by SASL, `PASS` or `REGISTER`.
 
-use super::news::News;
 use super::steps::Waiting;
+use super::updates::Update;
 use super::{Action, Refusable, Translator, View};
 use crate::chat::ids::{DeviceId, UserId};
 use crate::chat::name::UserName;
@@ -181,7 +181,7 @@ impl Translator {
             }
             self.login = None;
             self.waiting = Some(Waiting::Session);
-            self.news.push_back(News::Welcome);
+            self.updates.push_back(Update::Welcome);
         } else if let Some(pass) = pass {
             let exists = |name: &str| names::find_user(view.state, name).is_some();
             let own =

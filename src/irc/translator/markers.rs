@@ -1,8 +1,8 @@
 //! `MARKREAD`: IRC's read markers are times, those of the chat are seqs. Each moves the other.
 
 use super::history::timestamp;
-use super::news::News;
 use super::steps::{SETTLE_TIME, Waiting};
+use super::updates::Update;
 use super::{Action, Refusable, Translator, View};
 use crate::chat::ids::ConversationId;
 use crate::chat::state::State;
@@ -25,7 +25,7 @@ impl Translator {
         let Some(id) = self.conversation(view.state, target) else {
             return Err(self.marker_line(target, 0));
         };
-        self.news.push_back(News::MarkRead(id, target.clone(), time));
+        self.updates.push_back(Update::MarkRead(id, target.clone(), time));
         Ok(())
     }
 
@@ -54,17 +54,17 @@ impl Translator {
             self.actions.push(Action::ReadTime(self.user, id, time));
             self.waiting = Some(Waiting::ReadTime(id, time, view.now + SETTLE_TIME));
         }
-        self.news.push_front(News::MarkRead(id, target.to_owned(), None));
+        self.updates.push_front(Update::MarkRead(id, target.to_owned(), None));
     }
 
     /// Notes that the user's read marker or read time may have moved.
     pub(crate) fn on_marker(&mut self, id: ConversationId) {
         if self.caps.has(Cap::ReadMarker) && self.login.is_none() {
-            self.news.push_back(News::Marker(id));
+            self.updates.push_back(Update::Marker(id));
         }
     }
 
-    pub(super) fn tell_marker(&mut self, state: &State, id: ConversationId) {
+    pub(super) fn write_marker(&mut self, state: &State, id: ConversationId) {
         let known = self.read_times.get(&id).copied().unwrap_or(0);
         if let Some(target) = self.target(state, id, self.user)
             && let Some(time) = self.read_time(state, id).filter(|time| *time > known)

@@ -12,10 +12,10 @@ mod markers;
 mod messages;
 mod modes;
 mod multiline;
-mod news;
 mod render;
 mod sends;
 mod steps;
+mod updates;
 mod users;
 mod welcome;
 
@@ -66,7 +66,7 @@ pub(crate) enum Action {
 type Refusable<T = ()> = Result<T, Line>;
 
 /// The state of the history query. At most one is open at a time.
-enum Reading {
+enum QueryState {
     Idle,
     Asked,
     Answered(QueryResult),
@@ -87,8 +87,8 @@ pub(crate) struct Translator {
     /// The remaining steps of the current command; `None` between commands.
     steps: Option<VecDeque<steps::Step>>,
     waiting: Option<steps::Waiting>,
-    news: VecDeque<news::News>,
-    reading: Reading,
+    updates: VecDeque<updates::Update>,
+    reading: QueryState,
     rooms: BTreeMap<ConversationId, channels::Channel>,
     /// The read times that the client knows.
     read_times: BTreeMap<ConversationId, u64>,
@@ -116,8 +116,8 @@ impl Translator {
             device: DeviceId::default(),
             steps: None,
             waiting: None,
-            news: VecDeque::new(),
-            reading: Reading::Idle,
+            updates: VecDeque::new(),
+            reading: QueryState::Idle,
             rooms: BTreeMap::new(),
             read_times: BTreeMap::new(),
             sends: sends::SendWindow::default(),
@@ -157,7 +157,7 @@ impl Translator {
 
     /// Whether the session may produce more.
     pub(crate) fn has_room(&self) -> bool {
-        self.news.is_empty() && self.output().len() < limits::SESSION_OUT_BYTES
+        self.updates.is_empty() && self.output().len() < limits::SESSION_OUT_BYTES
     }
 
     /// Whether to close the connection once the output is written.
@@ -174,25 +174,25 @@ impl Translator {
                 self.close(&explained(refusal, text));
             }
             ServerMsg::Cluster(cluster) => self.sends.cluster = cluster,
-            other => self.queue_news(other),
+            other => self.queue_update(other),
         }
     }
 
     pub(crate) fn on_answer(&mut self, answer: QueryResult) {
-        self.reading = Reading::Answered(answer);
+        self.reading = QueryState::Answered(answer);
     }
 
     /// Does one piece of work. Returns false if there is none.
     pub(crate) fn advance(&mut self, view: View<'_>) -> bool {
         let is_full = self.output().len() >= limits::SESSION_OUT_BYTES;
-        if self.closed || is_full || matches!(self.reading, Reading::Asked) {
+        if self.closed || is_full || matches!(self.reading, QueryState::Asked) {
             return false;
         }
-        if let Some(news) = self.news.pop_front() {
-            self.tell(view, news);
+        if let Some(update) = self.updates.pop_front() {
+            self.write_update(view, update);
             return true;
         }
-        self.news.shrink_to_fit();
+        self.updates.shrink_to_fit();
         self.run_command(view) || self.check_sends(view.now) || self.check_keepalive(view.now)
     }
 
@@ -230,10 +230,11 @@ impl Translator {
     /// The answer to a query. `None` starts the query, and the caller runs again once it is
     /// answered.
     fn read(&mut self, query: Query) -> Option<QueryResult> {
-        if let Reading::Answered(answer) = std::mem::replace(&mut self.reading, Reading::Idle) {
+        if let QueryState::Answered(answer) = std::mem::replace(&mut self.reading, QueryState::Idle)
+        {
             return Some(answer);
         }
-        self.reading = Reading::Asked;
+        self.reading = QueryState::Asked;
         self.actions.push(Action::Read(self.user, query));
         None
     }

@@ -199,7 +199,7 @@ impl Translator {
         vec![line]
     }
 
-    pub(super) fn tell_writing(&mut self, state: &State, (id, user): Writer) {
+    pub(super) fn write_typing(&mut self, state: &State, (id, user): Writer) {
         let is_wanted = self.caps.has(Cap::Tags) && user != self.user;
         if let Some(target) = self.target(state, id, user).filter(|_| is_wanted) {
             let line = Line::new(&names::source(&self.nick_of(state, user)), "TAGMSG");

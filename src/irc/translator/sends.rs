@@ -169,7 +169,7 @@ impl Translator {
                 return self.out.respond(label, lines);
             }
         };
-        self.keepalive.has_news = true;
+        self.keepalive.has_new_messages = true;
         // Most clients report no read markers, so sending a message marks the conversation as read.
         let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
         self.send(ClientMsg::Mark(vec![mark]));

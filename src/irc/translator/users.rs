@@ -2,7 +2,7 @@
 //! share a conversation with them.
 
 use super::channels::LIST_STEP;
-use super::news::News;
+use super::updates::Update;
 use super::{Translator, View};
 use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::state::{Listed, State};
@@ -72,7 +72,7 @@ impl Translator {
         };
         let fields = message.param(1).split_once('%').map(|(_, fields)| fields.to_owned());
         let room = room.map(|room| room.row.id);
-        self.news.push_back(News::Who(WhoListing { mask, fields, room, users }));
+        self.updates.push_back(Update::Who(WhoListing { mask, fields, room, users }));
     }
 
     /// Lists the next users. Returns whether they were the last.

@@ -105,7 +105,8 @@ impl Drop for Pending {
         };
         // Without a node no command has an effect.
         if let Some(ctx) = &self.ctx {
-            ctx.audit.record(Entry::command(name, *from, via, self.failure.is_none()).saying(what));
+            ctx.audit
+                .record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
         }
     }
 }

@@ -63,7 +63,7 @@ pub(super) async fn show_registration(
     let (word, text) = policy_text(ctx.setup.state.read(|r| r.state.meta().registration));
     let text = format!("{word}: {text}");
     let shown = json!({ "registration": word, "result": "done", "text": text });
-    operator.ran("registration", document(StatusCode::OK, &shown))
+    operator.audited_as("registration", document(StatusCode::OK, &shown))
 }
 
 pub(super) async fn set_registration(
@@ -77,12 +77,12 @@ pub(super) async fn set_registration(
         PolicyName::Closed => Registration::Closed,
     };
     let (word, text) = policy_text(wanted);
-    let is_so = move |chat: &Chat| (chat.meta().registration == wanted).then_some(Ok(()));
+    let is_applied = move |chat: &Chat| (chat.meta().registration == wanted).then_some(Ok(()));
     let set = match current_node(&state).await {
-        Ok(ctx) => propose(&ctx, &[Command::SetRegistration(wanted)], is_so, text).await,
+        Ok(ctx) => propose(&ctx, &[Command::SetRegistration(wanted)], is_applied, text).await,
         Err(answer) => answer,
     };
-    operator.ran(&format!("registration {word}"), set)
+    operator.audited_as(&format!("registration {word}"), set)
 }
 
 /// Creates an invitation. Its code is not logged.
@@ -93,7 +93,7 @@ pub(super) async fn invite(
 ) -> Response {
     let command = format!("invite --valid {}s", wanted.valid_s);
     let made = add_invitation(&state, &wanted).await;
-    operator.ran(&command, made)
+    operator.audited_as(&command, made)
 }
 
 async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response {
@@ -119,7 +119,7 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
         );
         return answer(StatusCode::CONFLICT, "refused", &text);
     }
-    let is_there = move |chat: &Chat| {
+    let outcome = move |chat: &Chat| {
         let all = &chat.meta().invitations;
         if all.iter().any(|other| other.code_hash == code_hash) {
             return Some(Ok(()));
@@ -137,5 +137,5 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
         }
         false => "the invitation is valid",
     };
-    propose(&ctx, &[Command::Invite(invitation)], is_there, text).await
+    propose(&ctx, &[Command::Invite(invitation)], outcome, text).await
 }

@@ -38,7 +38,7 @@ pub(super) async fn send(
         }
         Err(error) => (code(&error), error.to_string()).into_response(),
     };
-    operator.ran("backup create", response)
+    operator.audited_as("backup create", response)
 }
 
 /// Notes that the caller has verified and stored a backup. The server alone cannot know that.

@@ -143,7 +143,7 @@ impl Operator {
     }
 
     /// Attaches the command line for the audit trail. It must contain no secrets.
-    pub(super) fn ran(&self, command: &str, mut answer: Response) -> Response {
+    pub(super) fn audited_as(&self, command: &str, mut answer: Response) -> Response {
         answer.extensions_mut().insert(CommandLine(command.to_owned()));
         answer
     }

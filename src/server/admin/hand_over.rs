@@ -131,11 +131,11 @@ fn pending_slots(
     };
     let kept = own.held | own.wanted;
     let are_all_equal = shards.servers.iter().all(|server| server.capacity == 0);
-    let is_heir = |server: &&HolderView| {
+    let is_recipient = |server: &&HolderView| {
         server.node_id != node_id && !server.is_leaving && (server.capacity > 0 || are_all_equal)
     };
-    let live_heirs = shards.up().filter(is_heir).count();
-    if live_heirs == 0 && !kept.is_empty() {
+    let live_recipients = shards.up().filter(is_recipient).count();
+    if live_recipients == 0 && !kept.is_empty() {
         return Err(AdminError::refused(format!(
             "server {node_id} is the last running server with capacity, so its history has nowhere \
              to go: set `capacity` above 0 on a server that stays, or start one that has it"
@@ -143,10 +143,10 @@ fn pending_slots(
     }
     let is_safe = |slot: Slot| {
         // Surplus copies may be dropped at any moment.
-        let heirs = shards.servers.iter().filter(is_heir);
-        let holders = heirs.filter(|server| (server.held & server.wanted).contains(slot));
+        let recipients = shards.servers.iter().filter(is_recipient);
+        let holders = recipients.filter(|server| (server.held & server.wanted).contains(slot));
         let live = holders.clone().filter(|one| one.is_up && is_current(one.raft_id)).count();
-        live == live_heirs || live > 0 && holders.count() >= shards.planned_copies as usize
+        live == live_recipients || live > 0 && holders.count() >= shards.planned_copies as usize
     };
     Ok(kept.iter().filter(|slot| !is_safe(*slot)).collect())
 }

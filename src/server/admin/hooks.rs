@@ -96,7 +96,7 @@ pub(super) async fn handle(
         }
         Err(answer) => answer,
     };
-    operator.ran(&command, answer)
+    operator.audited_as(&command, answer)
 }
 
 async fn execute(ctx: &ServerContext, wanted: HookRequest) -> Result<Value, AdminError> {

@@ -36,18 +36,19 @@ pub(crate) async fn bind_loopback(address: SocketAddr) -> Option<TcpListener> {
 
 /// Serves connections from `listener` until `stop`. Returns when all have ended.
 pub(crate) async fn serve(listener: ClientListener, state: AdminState, stop: CancellationToken) {
-    let (tasks, places) = (TaskTracker::new(), Arc::new(Semaphore::new(limits::ADMIN_CONNECTIONS)));
+    let (tasks, permits) =
+        (TaskTracker::new(), Arc::new(Semaphore::new(limits::ADMIN_CONNECTIONS)));
     let accept = async {
         loop {
             // Connections over the limit wait in the kernel's queue.
-            let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
+            let Ok(permit) = Arc::clone(&permits).acquire_owned().await else { return };
             let (stream, peer) = listener.accept().await;
             let Ok(own) = stream.local_addr() else { continue };
             let caller = Caller::new(peer, own);
             let (routes, stop) = (routes::routes(state.clone(), caller.clone()), stop.clone());
             tasks.spawn(async move {
                 stop.run_until_cancelled(serve_connection(stream.into(), routes, &caller)).await;
-                drop(place);
+                drop(permit);
             });
         }
     };

@@ -45,21 +45,21 @@ pub(super) async fn revoke(
     Json(wanted): Json<RevokeRequest>,
 ) -> Response {
     let response = match current_node(&state).await {
-        Ok(ctx) => use_up(&ctx, &wanted.id).await.map_or_else(Response::from, done),
+        Ok(ctx) => revoke_by_id(&ctx, &wanted.id).await.map_or_else(Response::from, done),
         Err(answer) => answer,
     };
-    operator.ran(&format!("invite revoke {}", wanted.id), response)
+    operator.audited_as(&format!("invite revoke {}", wanted.id), response)
 }
 
-async fn use_up(ctx: &ServerContext, typed: &str) -> Result<Value, AdminError> {
-    let meant: Vec<_> = ctx.setup.state.read(|r| {
+async fn revoke_by_id(ctx: &ServerContext, typed: &str) -> Result<Value, AdminError> {
+    let matching: Vec<_> = ctx.setup.state.read(|r| {
         open(&r.state)
             .map(|one| one.code_hash)
             .filter(|hash| is_prefix(typed, &id(*hash)))
             .collect()
     });
-    let [hash] = meant[..] else {
-        let count = if meant.is_empty() { "no" } else { "more than one" };
+    let [hash] = matching[..] else {
+        let count = if matching.is_empty() { "no" } else { "more than one" };
         let text =
             format!("{count} open invitation has this ID or code; see `rustchat invite list`");
         return Err(AdminError::missing(text));

@@ -58,7 +58,7 @@ pub(super) async fn handle(
     // An answer without text only asks the administrator to confirm the key.
     let is_question = answer.extensions().get::<AnswerText>().is_none();
     let rest = if is_question { " (only shows the key)" } else { "" };
-    operator.ran(&format!("link {word} {}{rest}", wanted.who), answer)
+    operator.audited_as(&format!("link {word} {}{rest}", wanted.who), answer)
 }
 
 async fn execute(state: &AdminState, wanted: &LinkRequest) -> Response {
@@ -80,14 +80,14 @@ async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, Ad
     }
     let given = wanted.fingerprint.as_ref().map(|text| text.parse::<Fingerprint>());
     let given = given.transpose().map_err(AdminError::malformed)?;
-    let looks = is_address(&wanted.who) && wanted.who.parse::<Fingerprint>().is_err();
-    let met = match looks {
+    let by_address = is_address(&wanted.who) && wanted.who.parse::<Fingerprint>().is_err();
+    let observed = match by_address {
         true => cluster_at(ctx, &wanted.who).await?,
         false => known_cluster(ctx, &wanted.who)?,
     };
-    let key = Fingerprint::from(met.key);
+    let key = Fingerprint::from(observed.key);
     let confirmed = given.or_else(|| wanted.who.parse().ok());
-    let shown = format!("{} ({}) at {}", met.name, met.cluster, met.address);
+    let shown = format!("{} ({}) at {}", observed.name, observed.cluster, observed.address);
     match confirmed {
         Some(confirmed) if confirmed == key => {}
         Some(other) => {
@@ -101,37 +101,42 @@ async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, Ad
             return Ok(document(StatusCode::OK, &found));
         }
     }
-    let alias = ctx.setup.state.read(|r| alias(&r.state, &met, wanted.name.as_deref()))?;
-    Ok(commit(ctx, met, looks, alias).await)
+    let alias = ctx.setup.state.read(|r| alias(&r.state, &observed, wanted.name.as_deref()))?;
+    Ok(commit(ctx, observed, by_address, alias).await)
 }
 
 /// Commits the trust to the log. With `heard`, also commits the cluster's row, which was just read
 /// from its server.
-async fn commit(ctx: &ServerContext, met: ObserveCluster, heard: bool, alias: String) -> Response {
-    let (cluster, key) = (met.cluster, met.key);
+async fn commit(
+    ctx: &ServerContext,
+    observed: ObserveCluster,
+    heard: bool,
+    alias: String,
+) -> Response {
+    let (cluster, key) = (observed.cluster, observed.key);
     let mut commands = Vec::new();
     if heard {
-        commands = ctx.setup.state.read(|r| make_room(&r.state, &met));
-        commands.push(Command::ObserveCluster(met));
+        commands = ctx.setup.state.read(|r| make_room(&r.state, &observed));
+        commands.push(Command::ObserveCluster(observed));
     }
     commands.push(Command::Trust(TrustCluster { cluster, key, alias: alias.clone() }));
     let is_stopped = |link: &Link| matches!(link.trust, Trust::Stopped(_));
     let stopped = ctx.setup.state.read(|r| r.state.link(cluster).is_some_and(is_stopped));
     let then = if stopped { "; the link is stopped: see `rustchat link resume`" } else { "" };
     let text = format!("{alias} ({cluster}) is trusted: users there are NAME@{alias}{then}");
-    let is_so = |chat: &Chat| {
+    let is_applied = |chat: &Chat| {
         let link = chat.link(cluster).filter(|link| link.cluster == cluster)?;
         (link.is_open() && link.alias == alias && link.key == key).then_some(Ok(()))
     };
-    propose(ctx, &commands, is_so, &text).await
+    propose(ctx, &commands, is_applied, &text).await
 }
 
 /// Makes room for a cluster that an administrator has looked up: removes one that was only
 /// discovered, if it claims the same ID with another key, or if the list is full.
-fn make_room(chat: &Chat, met: &ObserveCluster) -> Vec<Command> {
+fn make_room(chat: &Chat, observed: &ObserveCluster) -> Vec<Command> {
     let seen = || chat.links().filter(|link| link.trust == Trust::Seen);
-    let other = match chat.link(met.cluster) {
-        Some(known) => Some(known).filter(|l| l.trust == Trust::Seen && l.key != met.key),
+    let other = match chat.link(observed.cluster) {
+        Some(known) => Some(known).filter(|l| l.trust == Trust::Seen && l.key != observed.key),
         None if chat.links().count() >= limits::LINKS => seen().min_by_key(|link| link.heard_ms),
         None => None,
     };
@@ -147,23 +152,23 @@ async fn cluster_at(ctx: &ServerContext, address: &str) -> Result<ObserveCluster
     let key =
         connection.key().ok_or_else(|| AdminError::refused(format!("{address} has no key")))?;
     let (cluster, name) = (connection.welcome.cluster, &connection.welcome.cluster_name);
-    let met = announcement(cluster, name, key, address);
-    let met = met.ok_or_else(|| {
+    let observed = announcement(cluster, name, key, address);
+    let observed = observed.ok_or_else(|| {
         AdminError::unavailable(format!("the cluster at {address} is not founded"))
     })?;
     ctx.setup.state.read(|r| match r.state.link(cluster) {
         _ if is_own(&r.state, cluster) => {
             Err(AdminError::refused(format!("{address} is a server of this cluster itself")))
         }
-        Some(link) if link.key != met.key && link.trust != Trust::Seen => {
-            let (known, key) = (Fingerprint::from(link.key), Fingerprint::from(met.key));
+        Some(link) if link.key != observed.key && link.trust != Trust::Seen => {
+            let (known, key) = (Fingerprint::from(link.key), Fingerprint::from(observed.key));
             Err(AdminError::forbidden(format!(
                 "THE KEY HAS CHANGED: {address} claims to be {} ({cluster}), whose key is \
                  {known}, but it has {key}",
                 display_name(link)
             )))
         }
-        _ => Ok(met),
+        _ => Ok(observed),
     })
 }
 
@@ -211,10 +216,14 @@ fn find(chat: &Chat, who: &str) -> Result<Link, AdminError> {
 }
 
 /// The name after the `@` of the cluster's users.
-fn alias(chat: &Chat, met: &ObserveCluster, wanted: Option<&str>) -> Result<String, AdminError> {
-    let known = chat.link(met.cluster).filter(|link| link.key == met.key);
+fn alias(
+    chat: &Chat,
+    observed: &ObserveCluster,
+    wanted: Option<&str>,
+) -> Result<String, AdminError> {
+    let known = chat.link(observed.cluster).filter(|link| link.key == observed.key);
     let before = known.map(|link| link.alias.as_str()).filter(|alias| !alias.is_empty());
-    let alias = wanted.or(before).unwrap_or(&met.name);
+    let alias = wanted.or(before).unwrap_or(&observed.name);
     let instead = "give it another name here with --as NAME";
     if alias == chat.meta().name {
         return Err(AdminError::refused(format!(
@@ -228,7 +237,7 @@ fn alias(chat: &Chat, met: &ObserveCluster, wanted: Option<&str>) -> Result<Stri
         )));
     }
     match chat.link_by_alias(alias) {
-        Some(other) if other.cluster != met.cluster && other.key != met.key => {
+        Some(other) if other.cluster != observed.cluster && other.key != observed.key => {
             let other = other.cluster;
             Err(AdminError::refused(format!(
                 "{alias} is the name of another cluster ({other}): {instead}"
@@ -244,12 +253,12 @@ async fn distrust(ctx: &ServerContext, who: &str) -> Result<Response, AdminError
     if link.trust == Trust::Seen {
         return Err(AdminError::refused(format!("{} was never trusted", display_name(&link))));
     }
-    let is_so = |chat: &Chat| {
+    let is_applied = |chat: &Chat| {
         let gone = chat.link(cluster).is_none_or(|link| link.trust == Trust::Distrusted);
         gone.then_some(Ok(()))
     };
     let text = format!("{} is not trusted any more; its messages stay", display_name(&link));
-    Ok(propose(ctx, &[Command::Distrust { cluster }], is_so, &text).await)
+    Ok(propose(ctx, &[Command::Distrust { cluster }], is_applied, &text).await)
 }
 
 async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> {
@@ -261,12 +270,12 @@ async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> 
             display_name(&link)
         )));
     }
-    let is_so = |chat: &Chat| {
+    let is_applied = |chat: &Chat| {
         let stopped = |link: &Link| matches!(link.trust, Trust::Stopped(_));
         (!chat.link(cluster).is_some_and(stopped)).then_some(Ok(()))
     };
     let text = format!("the link to {} starts again from its beginning", display_name(&link));
-    Ok(propose(ctx, &[Command::Resume { cluster }], is_so, &text).await)
+    Ok(propose(ctx, &[Command::Resume { cluster }], is_applied, &text).await)
 }
 
 #[cfg(test)]

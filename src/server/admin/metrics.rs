@@ -42,7 +42,7 @@ pub(crate) fn install() -> Result<(), String> {
 }
 
 /// Drains recorded durations regularly, so that they do not pile up without scrapes. Never returns.
-pub(crate) async fn keep() {
+pub(crate) async fn run_upkeep() {
     let mut every = tokio::time::interval(limits::METRICS_UPKEEP);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -57,11 +57,11 @@ pub(crate) async fn keep() {
 pub(super) fn text(state: &AdminState) -> Option<String> {
     let handle = HANDLE.get()?;
     if let Some(status) = state.current_status(None) {
-        of_statement(&status);
+        record_status(&status);
     }
     if let Some(ctx) = state.node() {
-        of_elections(&ctx.status());
-        of_presence(&ctx.setup.presence);
+        record_elections(&ctx.status());
+        record_presence(&ctx.setup.presence);
         let backup = seconds(ctx.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
     }
@@ -97,7 +97,7 @@ fn flag(set: bool) -> f64 {
 
 /// Increases a counter to the total `now`. The source restarts at 0 with each Raft node, and one
 /// process may run several in turn.
-fn rise(name: &'static str, label: Option<(&'static str, &'static str)>, now: u64) {
+fn raise_counter(name: &'static str, label: Option<(&'static str, &'static str)>, now: u64) {
     static SEEN: Mutex<BTreeMap<(&str, &str), u64>> = Mutex::new(BTreeMap::new());
     let counter = match label {
         None => counter!(name),
@@ -109,7 +109,7 @@ fn rise(name: &'static str, label: Option<(&'static str, &'static str)>, now: u6
     counter.increment(if now < before { now } else { now - before });
 }
 
-fn of_statement(s: &Status) {
+fn record_status(s: &Status) {
     // The hash of the executable is computed shortly after the start.
     if !s.build.is_empty() {
         let (version, build) = (s.version.clone(), s.build.clone());
@@ -135,16 +135,16 @@ fn of_statement(s: &Status) {
     gauge!("rustchat_raft_applied_index").set(float(s.applied));
     gauge!("rustchat_raft_snapshot_index").set(float(s.snapshot_index));
     gauge!("rustchat_raft_log_bytes").set(float(s.load.log_bytes));
-    of_peers(s);
-    of_links(s);
-    of_space(s);
-    of_shards(s);
-    rise("rustchat_raft_leader_changes_seen_total", None, s.elections.changes);
-    rise("rustchat_raft_elections_won_total", None, s.elections.won);
-    rise("rustchat_raft_leaderless_seconds_total", None, s.elections.leaderless_total_ms);
+    record_peers(s);
+    record_links(s);
+    record_space(s);
+    record_shards(s);
+    raise_counter("rustchat_raft_leader_changes_seen_total", None, s.elections.changes);
+    raise_counter("rustchat_raft_elections_won_total", None, s.elections.won);
+    raise_counter("rustchat_raft_leaderless_seconds_total", None, s.elections.leaderless_total_ms);
     let up = !s.reasons.iter().any(|code| code == Reason::StorageUnavailable.code());
     gauge!("rustchat_storage_up", "kind" => s.store.clone()).set(flag(up));
-    rise("rustchat_storage_fsyncs_total", None, s.fsyncs);
+    raise_counter("rustchat_storage_fsyncs_total", None, s.fsyncs);
     gauge!("rustchat_storage_fsync_pending_seconds")
         .set(seconds(s.load.fsync_pending_ms.unwrap_or(0)));
     if s.load.disk_total > 0 {
@@ -155,15 +155,15 @@ fn of_statement(s: &Status) {
         gauge!("rustchat_certificate_expiry_timestamp_seconds").set(seconds(until));
     }
     gauge!("rustchat_sessions").set(f64::from(s.sessions));
-    rise("rustchat_messages_accepted_total", None, s.load.accepted);
-    rise("rustchat_messages_delivered_total", None, s.load.delivered);
-    rise("process_cpu_seconds_total", None, s.load.cpu_ms);
+    raise_counter("rustchat_messages_accepted_total", None, s.load.accepted);
+    raise_counter("rustchat_messages_delivered_total", None, s.load.delivered);
+    raise_counter("process_cpu_seconds_total", None, s.load.cpu_ms);
     gauge!("process_resident_memory_bytes").set(float(s.resident_bytes));
     gauge!("rustchat_clock_seconds").set(seconds(s.now_ms));
     gauge!("process_start_time_seconds").set(seconds(s.now_ms.saturating_sub(s.uptime_ms)));
 }
 
-fn of_space(s: &Status) {
+fn record_space(s: &Status) {
     let Some(space) = &s.space else { return };
     gauge!("rustchat_history_bytes").set(float(space.bytes));
     gauge!("rustchat_retention_max_bytes").set(float(space.max_bytes));
@@ -174,16 +174,16 @@ fn of_space(s: &Status) {
     gauge!("rustchat_quota_users_near_limit").set(float(space.users_near_quota));
 }
 
-fn of_shards(s: &Status) {
+fn record_shards(s: &Status) {
     let Some(shards) = &s.shards else { return };
     for (name, value, text) in super::shard_metrics::gauges(s, shards) {
         metrics::describe_gauge!(name, text);
         gauge!(name).set(float(value));
     }
-    rise("rustchat_shard_copied_bytes_total", None, shards.copied_bytes);
+    raise_counter("rustchat_shard_copied_bytes_total", None, shards.copied_bytes);
 }
 
-fn of_peers(s: &Status) {
+fn record_peers(s: &Status) {
     static KNOWN: Mutex<BTreeSet<u32>> = Mutex::new(BTreeSet::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     known.extend(s.peers.iter().map(|peer| peer.seat));
@@ -210,7 +210,7 @@ fn of_peers(s: &Status) {
 }
 
 /// The links to trusted clusters. Only the leader pulls, so links are not up on other servers.
-fn of_links(s: &Status) {
+fn record_links(s: &Status) {
     static KNOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     let all = links::of_node(s);
@@ -236,18 +236,30 @@ fn of_links(s: &Status) {
     }
 }
 
-fn of_elections(node: &NodeStatus) {
+fn record_elections(node: &NodeStatus) {
     for (cause, number) in &node.elections.started {
-        rise("rustchat_raft_elections_started_total", Some(("cause", cause.code())), *number);
+        raise_counter(
+            "rustchat_raft_elections_started_total",
+            Some(("cause", cause.code())),
+            *number,
+        );
     }
     for (reason, number) in &node.elections.refused {
-        rise("rustchat_raft_prevotes_rejected_total", Some(("reason", reason.code())), *number);
+        raise_counter(
+            "rustchat_raft_prevotes_rejected_total",
+            Some(("reason", reason.code())),
+            *number,
+        );
     }
 }
 
-fn of_presence(presence: &Presence) {
+fn record_presence(presence: &Presence) {
     for (to, receiver) in [("clients", Receiver::Clients), ("servers", Receiver::Servers)] {
-        rise("rustchat_presence_bytes_total", Some(("to", to)), presence.bytes_sent(receiver));
+        raise_counter(
+            "rustchat_presence_bytes_total",
+            Some(("to", to)),
+            presence.bytes_sent(receiver),
+        );
     }
 }
 

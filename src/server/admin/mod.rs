@@ -32,6 +32,6 @@ mod verify;
 mod tests;
 
 pub(crate) use http::{bind_loopback, serve};
-pub(crate) use metrics::{install, keep};
+pub(crate) use metrics::{install, run_upkeep};
 pub(crate) use remote::serve_remote;
 pub(crate) use state::{AdminState, ServerPhase};

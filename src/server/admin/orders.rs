@@ -81,7 +81,7 @@ pub(super) async fn handle(
     operator: Operator,
     Json(wanted): Json<OrderRequest>,
 ) -> Response {
-    operator.ran(&wanted.command_line(), execute(&state, &wanted).await)
+    operator.audited_as(&wanted.command_line(), execute(&state, &wanted).await)
 }
 
 async fn execute(state: &AdminState, wanted: &OrderRequest) -> Response {

@@ -12,7 +12,7 @@ use crate::server::audit::Entry;
 use crate::server::context::ServerContext;
 use crate::server::login_limits::LoginPermit;
 use crate::server::session::Failure;
-use crate::server::session::queries::{is_right, may_try, note};
+use crate::server::session::queries::{check_password, check_throttle, record_attempt};
 use crate::tls::Hint;
 use crate::wire::client::{decode_client, encode_server};
 use crate::wire::connection::{ConnError, Reader, Writer, whole};
@@ -70,35 +70,37 @@ pub(crate) async fn serve_remote(
 struct Rejection {
     /// Empty unless the account exists.
     user: String,
-    why: Why,
+    why: RejectionCause,
 }
 
 #[derive(Clone, Copy)]
-enum Why {
+enum RejectionCause {
     Refused(Refusal),
     Deferred(Failure),
 }
 
 impl Rejection {
     const fn of(refusal: Refusal) -> Self {
-        Self { user: String::new(), why: Why::Refused(refusal) }
+        Self { user: String::new(), why: RejectionCause::Refused(refusal) }
     }
 
     /// Records the rejection, and returns the message for the client.
     fn answer(self, ctx: &ServerContext, from: IpAddr) -> ServerMsg {
         let Self { user, why } = self;
         let text = match why {
-            Why::Refused(Refusal::NotAllowed) => {
+            RejectionCause::Refused(Refusal::NotAllowed) => {
                 format!("{user} is not an operator: `rustchat user operator {user} on` grants that")
             }
-            Why::Refused(refusal) => refusal.to_string(),
-            Why::Deferred(_) => "too many attempts".to_owned(),
+            RejectionCause::Refused(refusal) => refusal.to_string(),
+            RejectionCause::Deferred(_) => "too many attempts".to_owned(),
         };
         ctx.audit.record(Entry::refused(user, from, "operator", &text));
         match why {
-            Why::Refused(refusal) => ServerMsg::Refused { request: 0, refusal, text },
-            Why::Deferred(Failure::Busy(retry_after_ms)) => ServerMsg::Busy { retry_after_ms },
-            Why::Deferred(_) => ServerMsg::Busy { retry_after_ms: 0 },
+            RejectionCause::Refused(refusal) => ServerMsg::Refused { request: 0, refusal, text },
+            RejectionCause::Deferred(Failure::Busy(retry_after_ms)) => {
+                ServerMsg::Busy { retry_after_ms }
+            }
+            RejectionCause::Deferred(_) => ServerMsg::Busy { retry_after_ms: 0 },
         }
     }
 }
@@ -114,17 +116,19 @@ async fn operator(
     let find = || ctx.setup.state.read(|r| r.state.user_named(&name).cloned());
     let reject =
         |why| Rejection { user: find().map(|_| name.to_string()).unwrap_or_default(), why };
-    may_try(ctx, from, &name).map_err(|busy| reject(Why::Deferred(busy)))?;
+    check_throttle(ctx, from, &name).map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
     catch_up(ctx).await;
     let user = find();
     let hash = user.as_ref().map(|user| user.password_hash.clone());
-    let right = is_right(ctx, from, credentials.password, hash).await;
-    let right = right.map_err(|busy| reject(Why::Deferred(busy)))?;
-    note(ctx, from, &name, right);
+    let right = check_password(ctx, from, credentials.password, hash).await;
+    let right = right.map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
+    record_attempt(ctx, from, &name, right);
     match user.filter(|_| right) {
-        None => Err(reject(Why::Refused(Refusal::BadCredentials))),
-        Some(user) if !user.is_active() => Err(reject(Why::Refused(Refusal::Disabled))),
-        Some(user) if !user.account.operator => Err(reject(Why::Refused(Refusal::NotAllowed))),
+        None => Err(reject(RejectionCause::Refused(Refusal::BadCredentials))),
+        Some(user) if !user.is_active() => Err(reject(RejectionCause::Refused(Refusal::Disabled))),
+        Some(user) if !user.account.operator => {
+            Err(reject(RejectionCause::Refused(Refusal::NotAllowed)))
+        }
         Some(user) => {
             ctx.audit.record(Entry::login(name.as_str(), from, "operator"));
             Ok(Account { user: user.id, name: name.to_string(), passwords: user.passwords })

@@ -168,7 +168,7 @@ pub(super) async fn handle(
         }
         Err(answer) => answer,
     };
-    operator.ran(&wanted.command_line(), done)
+    operator.audited_as(&wanted.command_line(), done)
 }
 
 async fn execute(ctx: &ServerContext, wanted: &RoomRequest) -> Result<String, AdminError> {

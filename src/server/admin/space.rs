@@ -256,7 +256,7 @@ pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -
             Ok(format!("server {node_id} has rewritten its files without removed text"))
         }
     };
-    operator.ran("retention scrub", respond(done))
+    operator.audited_as("retention scrub", respond(done))
 }
 
 pub(super) async fn set_quota(

@@ -14,13 +14,13 @@ use tower::ServiceExt as _;
 
 const HERE: &str = "127.0.0.1";
 
-struct Asked {
+struct Fixture {
     state: AdminState,
     _ends: (watch::Sender<ServerPhase>, watch::Sender<Liveness>),
 }
 
 /// A server that waits for its database, or that has not opened its store yet.
-fn state(waiting: bool, beat: Instant) -> Asked {
+fn state(waiting: bool, beat: Instant) -> Fixture {
     let status = crate::wire::statement::Status {
         seat: 2,
         role: "down".into(),
@@ -37,20 +37,20 @@ fn state(waiting: bool, beat: Instant) -> Asked {
     let liveness = Liveness { at: Some(beat), ..Liveness::default() };
     let ((say, now), (beat, beats)) = (watch::channel(now), watch::channel(liveness));
     // Nothing listens there.
-    Asked {
+    Fixture {
         state: AdminState::new(now, beats, "127.0.0.1:1".into(), Security::PLAIN),
         _ends: (say, beat),
     }
 }
 
-async fn ask(asked: &Asked, peer: &str, request: Request<Body>) -> (StatusCode, String) {
+async fn ask(fixture: &Fixture, peer: &str, request: Request<Body>) -> (StatusCode, String) {
     // The caller's user is looked up by its socket.
     let listener = TcpListener::bind((HERE, 0)).unwrap();
     let own = listener.local_addr().unwrap();
     let socket = TcpStream::connect(own).unwrap();
     let peer = SocketAddr::new(peer.parse().unwrap(), socket.local_addr().unwrap().port());
     let answer =
-        routes(asked.state.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
+        routes(fixture.state.clone(), Caller::new(peer, own)).oneshot(request).await.unwrap();
     let code = answer.status();
     let body = to_bytes(answer.into_body(), 1 << 20).await.unwrap();
     (code, String::from_utf8(body.to_vec()).unwrap())
@@ -67,24 +67,24 @@ fn order(host: &str, body: &str) -> Request<Body> {
 
 #[tokio::test]
 async fn a_server_that_waits_for_its_database_lives_and_is_not_ready() {
-    let asked = state(true, Instant::now());
-    let (code, text) = ask(&asked, HERE, get("/livez")).await;
+    let fixture = state(true, Instant::now());
+    let (code, text) = ask(&fixture, HERE, get("/livez")).await;
     assert_eq!((code, text.as_str()), (StatusCode::OK, "[+]raft_loop ok\n"));
-    let (code, text) = ask(&asked, HERE, get("/readyz")).await;
+    let (code, text) = ask(&fixture, HERE, get("/readyz")).await;
     assert_eq!(code, StatusCode::SERVICE_UNAVAILABLE);
     assert!(text.contains("[-]storage the database is away\n"), "{text}");
     assert!(text.contains("[-]leader none\n"), "{text}");
-    let (_, text) = ask(&asked, HERE, get("/readyz?local&exclude=storage,voter")).await;
+    let (_, text) = ask(&fixture, HERE, get("/readyz?local&exclude=storage,voter")).await;
     assert!(!text.contains("leader") && !text.contains("storage"), "{text}");
-    let (code, _) = ask(&asked, HERE, get("/readyz?local&exclude=storage,voter")).await;
+    let (code, _) = ask(&fixture, HERE, get("/readyz?local&exclude=storage,voter")).await;
     assert_eq!(code, StatusCode::OK);
 }
 
 #[tokio::test]
 async fn a_server_that_shows_no_sign_of_life_is_not_alive() {
     let Some(long_ago) = Instant::now().checked_sub(Duration::from_secs(60)) else { return };
-    let asked = state(true, long_ago);
-    let (code, text) = ask(&asked, HERE, get("/livez")).await;
+    let fixture = state(true, long_ago);
+    let (code, text) = ask(&fixture, HERE, get("/livez")).await;
     assert_eq!(code, StatusCode::SERVICE_UNAVAILABLE);
     assert!(text.starts_with("[-]raft_loop no response for 6"), "{text}");
 }
@@ -109,7 +109,7 @@ async fn the_cluster_is_reported_even_if_no_server_answers() {
 
 #[tokio::test]
 async fn admin_commands_are_refused_from_other_machines_and_browsers() {
-    let asked = state(true, Instant::now());
+    let fixture = state(true, Instant::now());
     let good = r#"{"order":"remove","seat":3}"#;
     let cases = [
         ("10.0.0.9", "127.0.0.1:7301", good, StatusCode::FORBIDDEN),
@@ -119,13 +119,13 @@ async fn admin_commands_are_refused_from_other_machines_and_browsers() {
         (HERE, "localhost:7301", good, StatusCode::SERVICE_UNAVAILABLE),
     ];
     for (peer, host, body, expected) in cases {
-        let (code, text) = ask(&asked, peer, order(host, body)).await;
+        let (code, text) = ask(&fixture, peer, order(host, body)).await;
         assert_eq!(code, expected, "{peer} {host} {body}: {text}");
     }
     let plain = Request::post("/v1/orders").header("host", HERE).body(Body::from(good)).unwrap();
-    let (code, _) = ask(&asked, HERE, plain).await;
+    let (code, _) = ask(&fixture, HERE, plain).await;
     assert_eq!(code, StatusCode::UNSUPPORTED_MEDIA_TYPE, "a form of a page cannot say JSON");
     let form = Request::post("/v1/verify").header("host", HERE).header("origin", "null");
-    let (code, _) = ask(&asked, HERE, form.body(Body::empty()).unwrap()).await;
+    let (code, _) = ask(&fixture, HERE, form.body(Body::empty()).unwrap()).await;
     assert_eq!(code, StatusCode::FORBIDDEN);
 }

@@ -76,7 +76,7 @@ impl<'a> Scan<'a> {
     }
 
     /// The position at which the next request continues.
-    fn next_place(&self) -> Option<String> {
+    fn next_position(&self) -> Option<String> {
         self.left.front().map(|(id, seq, _)| place(*id, *seq))
     }
 }
@@ -134,7 +134,7 @@ pub(super) async fn export(
             }
         }
     }
-    Ok(answer(messages, scan.next_place(), scan.is_incomplete))
+    Ok(answer(messages, scan.next_position(), scan.is_incomplete))
 }
 
 fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
@@ -199,7 +199,7 @@ pub(super) async fn erase(
         "deleted": deleted,
         "incomplete": scan.is_incomplete,
         "kept_in": kept_in,
-        "next": scan.next_place(),
+        "next": scan.next_position(),
         "text": text,
     }))
 }

@@ -97,7 +97,7 @@ pub(super) async fn handle(
         Ok(ctx) => execute(&ctx, wanted).await.map_or_else(Response::from, done),
         Err(answer) => answer,
     };
-    operator.ran(&command, response)
+    operator.audited_as(&command, response)
 }
 
 /// A successful answer with these fields.

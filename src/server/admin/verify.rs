@@ -7,7 +7,7 @@ use super::reply::{AdminError, document};
 use super::state::AdminState;
 use crate::server::context::ServerContext;
 use crate::server::integrity::compare::{Servers, compare};
-use crate::server::integrity::digest::{self, Digests, Question};
+use crate::server::integrity::digest::{self, DigestRequest, Digests};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -25,7 +25,7 @@ pub(super) async fn run(State(state): State<AdminState>, operator: Operator) -> 
         Ok(ctx) => verify(&ctx).await,
         Err(answer) => answer,
     };
-    operator.ran("verify", answer)
+    operator.audited_as("verify", answer)
 }
 
 async fn verify(ctx: &ServerContext) -> Response {
@@ -39,7 +39,7 @@ async fn verify(ctx: &ServerContext) -> Response {
 }
 
 impl Servers for ServerContext {
-    async fn ask(&self, node_id: u32, question: Question) -> io::Result<Digests> {
+    async fn ask(&self, node_id: u32, question: DigestRequest) -> io::Result<Digests> {
         if node_id == self.setup.node_id {
             return digest::answer(self, question).await;
         }
@@ -50,7 +50,7 @@ impl Servers for ServerContext {
 pub(super) async fn digests(
     State(state): State<AdminState>,
     Extension(caller): Extension<Caller>,
-    Json(question): Json<Question>,
+    Json(question): Json<DigestRequest>,
 ) -> Response {
     let Some(ctx) = state.node() else {
         return AdminError::unavailable("this server is not ready yet").into();

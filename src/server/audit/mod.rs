@@ -66,7 +66,7 @@ impl Entry {
     }
 
     /// Replaces the description of what happened.
-    pub(crate) fn saying(self, what: impl Into<String>) -> Self {
+    pub(crate) fn with_text(self, what: impl Into<String>) -> Self {
         Self { what: what.into(), ..self }
     }
 

@@ -33,15 +33,15 @@ pub(crate) struct DiscoveryConfig {
 }
 
 /// Looks for other clusters until the server stops.
-pub(crate) async fn run(ctx: Arc<ServerContext>, seek: DiscoveryConfig) {
+pub(crate) async fn run(ctx: Arc<ServerContext>, config: DiscoveryConfig) {
     let stop = ctx.stop.clone();
     stop.run_until_cancelled(async {
         let mut status = ctx.node.status();
         while status.wait_for(|status| status.leads_with_quorum).await.is_ok() {
             let mut discovery =
-                ClusterDiscovery::new(seek.addresses.clone(), seek.trust_new, Instant::now());
+                ClusterDiscovery::new(config.addresses.clone(), config.trust_new, Instant::now());
             while status.borrow().leads_with_quorum {
-                round(&ctx, &mut discovery, seek.port).await;
+                round(&ctx, &mut discovery, config.port).await;
                 sleep(limits::DISCOVERY_INTERVAL).await;
             }
         }

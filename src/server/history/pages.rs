@@ -23,7 +23,7 @@ pub(crate) const fn is_lost(run: &Run) -> bool {
 
 /// What an answer says about the first message of a span.
 #[derive(Debug, PartialEq, Eq)]
-enum Start {
+enum FirstMessage {
     /// It is in the first value, and the others follow without a gap.
     Stored(Values),
     /// Retention has cut it off, at this log index or before.
@@ -33,7 +33,7 @@ enum Start {
 }
 
 /// `None` if the server lacks the first message, and another one may have it.
-fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<Start> {
+fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<FirstMessage> {
     let (mut values, mut next, mut count) = (answer.values, span.from, 0);
     for (first_seq, value) in &values {
         let (runs, _) = stored::decode_runs(value.clone()).ok()?;
@@ -44,13 +44,13 @@ fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<Star
         (next, count) = (last_seq.saturating_add(1), count + 1);
     }
     if answer.removed_upto >= span.from {
-        Some(Start::Removed(answer.applied))
+        Some(FirstMessage::Removed(answer.applied))
     } else if count > 0 {
         values.truncate(count);
-        Some(Start::Stored(values))
+        Some(FirstMessage::Stored(values))
     } else {
         let is_holder = answer.held.contains(slot_of(span.conversation, span.from));
-        (may_be_lost && is_holder).then_some(Start::Lost(values))
+        (may_be_lost && is_holder).then_some(FirstMessage::Lost(values))
     }
 }
 
@@ -67,9 +67,9 @@ impl History {
                 return Ok(Vec::new());
             }
             match self.read_start(span).await? {
-                Start::Stored(values) => return Ok(values),
-                Start::Lost(later) => return self.stand_ins(span, later, last).await,
-                Start::Removed(index) => self.catch_up(index).await?,
+                FirstMessage::Stored(values) => return Ok(values),
+                FirstMessage::Lost(later) => return self.stand_ins(span, later, last).await,
+                FirstMessage::Removed(index) => self.catch_up(index).await?,
             }
             if self.state.read(|r| r.state.removed_upto(id)) < from {
                 return Err(HistoryError::NoHolder);
@@ -77,7 +77,7 @@ impl History {
         }
     }
 
-    async fn read_start(&self, span: Span) -> Result<Start, HistoryError> {
+    async fn read_start(&self, span: Span) -> Result<FirstMessage, HistoryError> {
         let slot = slot_of(span.conversation, span.from);
         let may_be_lost = self.holding().incomplete.contains(slot);
         let request = self.request(Read::Page(span));
@@ -134,7 +134,9 @@ impl History {
     ) -> Result<Values, HistoryError> {
         for (from, to) in ranges(seqs) {
             match self.read_start(Span { conversation, from, to, max_bytes: 1 }).await {
-                Ok(Start::Stored(values) | Start::Lost(values)) if !values.is_empty() => {
+                Ok(FirstMessage::Stored(values) | FirstMessage::Lost(values))
+                    if !values.is_empty() =>
+                {
                     return Ok(values);
                 }
                 Ok(_) | Err(HistoryError::NoHolder) => {}
@@ -166,7 +168,7 @@ mod tests {
     fn a_page_ends_before_its_first_gap() {
         for held in [Slots::ALL, Slots::NONE] {
             let start = start_of(answer(held, &[(3, 6), (7, 7), (9, 12)]), SPAN, true);
-            assert_eq!(start, Some(Start::Stored(values(&[(3, 6), (7, 7)]))));
+            assert_eq!(start, Some(FirstMessage::Stored(values(&[(3, 6), (7, 7)]))));
         }
     }
 
@@ -175,7 +177,7 @@ mod tests {
         for rows in [&[(6, 9)][..], &[]] {
             assert_eq!(start_of(answer(Slots::NONE, rows), SPAN, true), None);
             assert_eq!(start_of(answer(Slots::ALL, rows), SPAN, false), None);
-            let lost = Some(Start::Lost(values(rows)));
+            let lost = Some(FirstMessage::Lost(values(rows)));
             assert_eq!(start_of(answer(Slots::ALL, rows), SPAN, true), lost);
         }
     }
@@ -183,6 +185,6 @@ mod tests {
     #[test]
     fn a_cut_that_only_the_holder_has_applied_is_neither_a_gap_nor_a_loss() {
         let ahead = HistoryAnswer { applied: 40, removed_upto: 5, ..answer(Slots::ALL, &[(6, 9)]) };
-        assert_eq!(start_of(ahead, SPAN, true), Some(Start::Removed(40)));
+        assert_eq!(start_of(ahead, SPAN, true), Some(FirstMessage::Removed(40)));
     }
 }

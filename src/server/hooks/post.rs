@@ -4,7 +4,7 @@ use super::Hooks;
 use super::rejection::Rejection;
 use crate::chat::command::{AccountCommand, Command, HookPost};
 use crate::chat::message::Body;
-use crate::hooks::rounds::Answered;
+use crate::hooks::rounds::AcceptedPost;
 use crate::hooks::secret::Credential;
 use crate::hooks::{Key, Post, hash};
 use crate::server::context::{ServerContext, lock};
@@ -62,7 +62,7 @@ pub(super) async fn publish(
     timeout(COMMIT_TIME, commit(hooks, &command)).await.map_err(|_| Rejection::NoMajority)??;
     if let Key::Words(words) = post.key {
         let until = Instant::now() + window;
-        lock(&hooks.rounds).add(Answered { hook: device, words, round, until });
+        lock(&hooks.rounds).add(AcceptedPost { hook: device, words, round, until });
     }
     Ok(())
 }

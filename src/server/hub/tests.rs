@@ -82,7 +82,7 @@ fn news_about_others_are_merged_for_those_who_want_them() {
     let (one, other) = (member(&hub, 1), member(&hub, 2));
     one.watch_presence(true);
     let tell = |online| {
-        hub.tell_presence(&[USER], |news| {
+        hub.queue_presence(&[USER], |news| {
             news.users.insert(USER, online);
         });
     };

@@ -1,6 +1,6 @@
 //! Compares the digests of all servers, and finds those that no majority agrees with.
 
-use super::digest::{Digests, Question, WRITES};
+use super::digest::{DigestRequest, Digests, WRITES};
 use crate::chat::shards::Slot;
 use crate::report::verification::{NodeResult, Verification};
 use futures::future::join_all;
@@ -16,7 +16,7 @@ pub(crate) trait Servers: Sync {
     fn ask(
         &self,
         node_id: u32,
-        question: Question,
+        question: DigestRequest,
     ) -> impl Future<Output = io::Result<Digests>> + Send;
 }
 
@@ -30,7 +30,7 @@ type Disputes = BTreeMap<Option<Slot>, BTreeMap<u32, String>>;
 pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64) -> Verification {
     let result = |id: &u32| (*id, NodeResult { id: id.to_string(), ..NodeResult::default() });
     let mut results: Results = node_ids.iter().map(result).collect();
-    let states = ask_all(servers, &mut results, Question::State { index }).await;
+    let states = ask_all(servers, &mut results, DigestRequest::State { index }).await;
     let parts: BTreeSet<_> = states.values().flat_map(|state| state.parts.keys()).collect();
     for (id, own) in &states {
         let result = results.entry(*id).or_default();
@@ -45,7 +45,8 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
     let mut has_tie = false;
     for range in 0..=index / width {
         let (from, to) = (range * width, index.min((range + 1) * width - 1));
-        let Some(answers) = settled(servers, &mut results, Question::History { from, to }).await
+        let Some(answers) =
+            settled(servers, &mut results, DigestRequest::History { from, to }).await
         else {
             skipped.push((from, to));
             continue;
@@ -64,7 +65,9 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
     for (id, result) in &results {
         // A server that was compared with too few others keeps an earlier finding.
         if result.error.is_none() && (2 * compared > results.len() || !result.differs.is_empty()) {
-            drop(servers.ask(*id, Question::Verdict { differs: result.differs.clone() }).await);
+            drop(
+                servers.ask(*id, DigestRequest::Verdict { differs: result.differs.clone() }).await,
+            );
         }
     }
     Verification { has_tie, ..Verification::new(index, results.into_values().collect(), skipped) }
@@ -98,7 +101,7 @@ fn has_majority<T>(answers: &BTreeMap<u32, T>, agrees: impl Fn(&T) -> bool) -> b
 async fn settled(
     servers: &impl Servers,
     results: &mut Results,
-    range: Question,
+    range: DigestRequest,
 ) -> Option<Answers> {
     let mut before = Disputes::new();
     for _ in 0..ROUNDS {
@@ -113,7 +116,11 @@ async fn settled(
 }
 
 /// Asks the servers that have answered so far.
-async fn ask_all(servers: &impl Servers, results: &mut Results, question: Question) -> Answers {
+async fn ask_all(
+    servers: &impl Servers,
+    results: &mut Results,
+    question: DigestRequest,
+) -> Answers {
     let mut ids: Vec<u32> = results.keys().copied().collect();
     ids.retain(|id| results.get(id).is_some_and(|result| result.error.is_none()));
     let asked: Vec<_> = ids.iter().map(|id| servers.ask(*id, question.clone())).collect();
@@ -137,9 +144,9 @@ mod tests {
     struct Scripted(fn(u32, u32) -> Option<u32>, AtomicU32);
 
     impl Servers for Scripted {
-        async fn ask(&self, node_id: u32, question: Question) -> io::Result<Digests> {
+        async fn ask(&self, node_id: u32, question: DigestRequest) -> io::Result<Digests> {
             let content = match question {
-                Question::History { from, to } if (from..=to).contains(&100) => {
+                DigestRequest::History { from, to } if (from..=to).contains(&100) => {
                     self.0(self.1.fetch_add(1, Ordering::Relaxed) / 3, node_id)
                 }
                 _ => Some(0),
@@ -164,7 +171,7 @@ mod tests {
     struct OneSlot(&'static str);
 
     impl Servers for OneSlot {
-        async fn ask(&self, node_id: u32, _: Question) -> io::Result<Digests> {
+        async fn ask(&self, node_id: u32, _: DigestRequest) -> io::Result<Digests> {
             let hash = self.0.chars().nth(node_id as usize - 1).filter(|hash| *hash != '-');
             let slots = hash.map(|hash| (7, hash.to_string())).into_iter().collect();
             Ok(Digests { parts: [Default::default()].into(), rows: node_id.into(), slots })

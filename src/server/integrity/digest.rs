@@ -41,7 +41,7 @@ static MARKER: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&Command::
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Question {
+pub(crate) enum DigestRequest {
     /// The state at this marked entry.
     State { index: u64 },
     /// The messages of these log entries, both included, after a quorum read.
@@ -175,9 +175,9 @@ fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
     Ok(ranges(seqs).map(|(seq, _)| slot_of(conversation, seq)).collect())
 }
 
-pub(crate) async fn answer(ctx: &ServerContext, question: Question) -> io::Result<Digests> {
+pub(crate) async fn answer(ctx: &ServerContext, question: DigestRequest) -> io::Result<Digests> {
     match question {
-        Question::State { index } => {
+        DigestRequest::State { index } => {
             if !ctx.node.wait_applied(index, CATCH_UP).await {
                 return Err(io::Error::other("it has not applied the log that far"));
             }
@@ -186,7 +186,7 @@ pub(crate) async fn answer(ctx: &ServerContext, question: Question) -> io::Resul
                 || Err("it was restarted or got a snapshot just now: try again".to_owned());
             kept.unwrap_or_else(missed).map_err(io::Error::other)
         }
-        Question::History { from, to } => {
+        DigestRequest::History { from, to } => {
             ctx.node
                 .read_barrier()
                 .await
@@ -199,7 +199,7 @@ pub(crate) async fn answer(ctx: &ServerContext, question: Question) -> io::Resul
                 digests => digests.map_err(io::Error::other),
             }
         }
-        Question::Verdict { differs } => {
+        DigestRequest::Verdict { differs } => {
             set_diverged(ctx, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
             Ok(Digests::default())
         }

@@ -20,8 +20,8 @@ impl LoginDeadline {
     }
 
     /// Notes whether the server waits for the client.
-    pub(super) fn set_client_turn(&mut self, owes: bool, now: Instant) {
-        match (self.since, owes) {
+    pub(super) fn set_client_turn(&mut self, awaits_client: bool, now: Instant) {
+        match (self.since, awaits_client) {
             (Some(since), false) => {
                 self.left = self.left.saturating_sub(now.saturating_duration_since(since));
                 self.since = None;
@@ -62,22 +62,23 @@ mod tests {
     fn no_sequence_of_frames_exceeds_the_deadline() {
         seeds(200, |rng| {
             let mut now = Instant::now();
-            let (mut owed, mut took, mut owes) = (LoginDeadline::new(now), Duration::ZERO, true);
+            let (mut owed, mut took, mut awaits_client) =
+                (LoginDeadline::new(now), Duration::ZERO, true);
             for _ in 0..200 {
                 let passed = Duration::from_millis(rng.random_range(0..300));
                 let end = owed.deadline();
-                assert_eq!(end.is_some(), owes);
+                assert_eq!(end.is_some(), awaits_client);
                 if end.is_some_and(|end| now + passed >= end) {
                     took += end.unwrap() - now;
                     assert_eq!(took, limits::LOGIN_STEP_TIME);
                     return;
                 }
                 now += passed;
-                if owes {
+                if awaits_client {
                     took += passed;
                 }
-                owes = rng.random_bool(0.6);
-                owed.set_client_turn(owes, now);
+                awaits_client = rng.random_bool(0.6);
+                owed.set_client_turn(awaits_client, now);
             }
             assert!(took <= limits::LOGIN_STEP_TIME);
         });

@@ -96,11 +96,11 @@ impl LoginPermit {
     /// Notes whether the server is working for the client. The client's time runs, and it may be
     /// evicted, only while the server waits for it.
     pub(crate) fn set_busy(&mut self, busy: bool) {
-        let owes = !busy && !self.logging_in;
-        if self.client_turn != owes {
-            self.client_turn = owes;
-            self.deadline.set_client_turn(owes, Instant::now());
-            lock(&self.slots).set_client_turn(self.origin, self.ticket, owes);
+        let awaits_client = !busy && !self.logging_in;
+        if self.client_turn != awaits_client {
+            self.client_turn = awaits_client;
+            self.deadline.set_client_turn(awaits_client, Instant::now());
+            lock(&self.slots).set_client_turn(self.origin, self.ticket, awaits_client);
         }
     }
 

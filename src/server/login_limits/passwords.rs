@@ -61,7 +61,7 @@ struct Queue {
 
 struct JobQueue {
     queue: Mutex<Queue>,
-    news: Condvar,
+    changed: Condvar,
 }
 
 impl JobQueue {
@@ -73,7 +73,7 @@ impl JobQueue {
             if job.is_some() || queue.closed {
                 return job;
             }
-            queue = self.news.wait(queue).unwrap_or_else(PoisonError::into_inner);
+            queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
         }
     }
 }
@@ -84,14 +84,14 @@ struct QueueHandle(Arc<JobQueue>);
 impl Drop for QueueHandle {
     fn drop(&mut self) {
         lock(&self.0.queue).closed = true;
-        self.0.news.notify_all();
+        self.0.changed.notify_all();
     }
 }
 
 /// A handle to the hashing thread. Cheap to clone; the thread ends with the last clone.
 #[derive(Clone)]
 pub(crate) struct HashQueue {
-    entrance: Arc<QueueHandle>,
+    queue_handle: Arc<QueueHandle>,
 }
 
 /// The hash function. Tests replace it.
@@ -126,11 +126,11 @@ impl HashQueue {
     fn start_with(hashing: impl Hashing) -> io::Result<(Self, JoinHandle<()>)> {
         let jobs = FairQueue::new(limits::PASSWORDS, limits::PASSWORDS_PER_ADDRESS);
         let queue = Mutex::new(Queue { jobs, closed: false });
-        let waiting = Arc::new(JobQueue { queue, news: Condvar::new() });
+        let waiting = Arc::new(JobQueue { queue, changed: Condvar::new() });
         let thread = std::thread::Builder::new().name("passwords".to_owned());
         let own = Arc::clone(&waiting);
         let handle = thread.spawn(move || work(&own, &hashing))?;
-        Ok((Self { entrance: Arc::new(QueueHandle(waiting)) }, handle))
+        Ok((Self { queue_handle: Arc::new(QueueHandle(waiting)) }, handle))
     }
 
     /// Hashes a new password from this address into a PHC string.
@@ -166,9 +166,9 @@ impl HashQueue {
     /// Queues a job. A job that is rejected or evicted is dropped, which closes the channel for its
     /// answer.
     fn submit(&self, from: IpAddr, job: Job) {
-        let QueueHandle(waiting) = &*self.entrance;
+        let QueueHandle(waiting) = &*self.queue_handle;
         drop(lock(&waiting.queue).jobs.push(Origin::of(from), job));
-        waiting.news.notify_one();
+        waiting.changed.notify_one();
     }
 }
 

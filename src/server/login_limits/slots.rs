@@ -84,28 +84,28 @@ impl<T> Slots<T> {
         };
         self.next += 1;
         let ticket = self.next;
-        let place = Slot { since: now, client_turn: true, holder };
-        self.held.entry(origin).or_default().insert(ticket, place);
+        let slot = Slot { since: now, client_turn: true, holder };
+        self.held.entry(origin).or_default().insert(ticket, slot);
         self.count += 1;
         gone.map_or(Admission::Admitted(ticket), |gone| Admission::Evicts(ticket, gone))
     }
 
     /// Notes whether the server waits for the client with this slot.
-    pub(super) fn set_client_turn(&mut self, origin: Origin, ticket: Ticket, owes: bool) {
-        if let Some(place) = self.held.get_mut(&origin).and_then(|held| held.get_mut(&ticket)) {
-            place.client_turn = owes;
+    pub(super) fn set_client_turn(&mut self, origin: Origin, ticket: Ticket, awaits_client: bool) {
+        if let Some(slot) = self.held.get_mut(&origin).and_then(|held| held.get_mut(&ticket)) {
+            slot.client_turn = awaits_client;
         }
     }
 
     /// Releases a slot. Does nothing if it is already free.
     pub(super) fn release(&mut self, origin: Origin, ticket: Ticket) -> Option<T> {
         let held = self.held.get_mut(&origin)?;
-        let place = held.remove(&ticket)?;
+        let slot = held.remove(&ticket)?;
         if held.is_empty() {
             self.held.remove(&origin);
         }
         self.count -= 1;
-        Some(place.holder)
+        Some(slot.holder)
     }
 
     /// The connection to evict for an origin that holds `own` slots: the oldest evictable one of
@@ -127,15 +127,15 @@ impl<T> Slots<T> {
         own: usize,
         now: Instant,
     ) -> Option<Ticket> {
-        let mut waiting = self.held.get(&origin)?.iter().filter(|(_, place)| place.client_turn);
-        let (ticket, place) = waiting.next()?;
+        let mut waiting = self.held.get(&origin)?.iter().filter(|(_, slot)| slot.client_turn);
+        let (ticket, slot) = waiting.next()?;
         // Evict at once only if the new connection's origin would still hold less than half as many
         // slots. With a lower threshold, origins that connect many clients at once, as after the
         // loss of a server, would evict each other's nearly complete handshakes, and hardly any
         // would succeed.
-        let richer = 2 * (own + 1) < holds;
-        let had_its_chance = now.saturating_duration_since(place.since) > MIN_HOLD;
-        (richer || had_its_chance).then_some(*ticket)
+        let holds_far_more = 2 * (own + 1) < holds;
+        let is_old_enough = now.saturating_duration_since(slot.since) > MIN_HOLD;
+        (holds_far_more || is_old_enough).then_some(*ticket)
     }
 }
 
@@ -161,59 +161,59 @@ mod tests {
 
     #[test]
     fn an_origin_evicts_only_its_own_oldest_login() {
-        let (mut places, now) = (Slots::new(10, 3), Instant::now());
-        let other = ticket(&places.acquire(origin(9), 'x', now));
+        let (mut slots, now) = (Slots::new(10, 3), Instant::now());
+        let other = ticket(&slots.acquire(origin(9), 'x', now));
         for guest in ['a', 'b', 'c'] {
-            assert!(matches!(places.acquire(origin(1), guest, now), Admission::Admitted(_)));
+            assert!(matches!(slots.acquire(origin(1), guest, now), Admission::Admitted(_)));
         }
-        assert_eq!(places.acquire(origin(1), 'd', now + MIN_HOLD), Admission::Full);
+        assert_eq!(slots.acquire(origin(1), 'd', now + MIN_HOLD), Admission::Full);
         let later = now + MIN_HOLD * 2;
-        assert!(matches!(places.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
-        assert!(matches!(places.acquire(origin(1), 'e', later), Admission::Evicts(_, 'b')));
-        assert_eq!(places.release(origin(9), other), Some('x'));
+        assert!(matches!(slots.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
+        assert!(matches!(slots.acquire(origin(1), 'e', later), Admission::Evicts(_, 'b')));
+        assert_eq!(slots.release(origin(9), other), Some('x'));
     }
 
     #[test]
     fn work_of_the_server_is_never_thrown_away() {
-        let (mut places, now) = (Slots::new(10, 2), Instant::now());
-        let hashing = ticket(&places.acquire(origin(1), 'a', now));
-        let second = ticket(&places.acquire(origin(1), 'b', now));
-        places.set_client_turn(origin(1), hashing, false);
+        let (mut slots, now) = (Slots::new(10, 2), Instant::now());
+        let hashing = ticket(&slots.acquire(origin(1), 'a', now));
+        let second = ticket(&slots.acquire(origin(1), 'b', now));
+        slots.set_client_turn(origin(1), hashing, false);
         let later = now + MIN_HOLD * 2;
-        assert!(matches!(places.acquire(origin(1), 'c', later), Admission::Evicts(_, 'b')));
-        places.set_client_turn(origin(1), second + 1, false);
-        assert_eq!(places.acquire(origin(1), 'd', later), Admission::Full);
-        places.set_client_turn(origin(1), hashing, true);
-        assert!(matches!(places.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
+        assert!(matches!(slots.acquire(origin(1), 'c', later), Admission::Evicts(_, 'b')));
+        slots.set_client_turn(origin(1), second + 1, false);
+        assert_eq!(slots.acquire(origin(1), 'd', later), Admission::Full);
+        slots.set_client_turn(origin(1), hashing, true);
+        assert!(matches!(slots.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
     }
 
     /// However fast many origins refill their slots, a single client from elsewhere gets in at
     /// once.
     #[test]
     fn full_slots_are_freed_for_an_origin_that_holds_fewer() {
-        let (mut places, now) = (Slots::new(12, 4), Instant::now());
+        let (mut slots, now) = (Slots::new(12, 4), Instant::now());
         for n in 0..12 {
-            assert!(matches!(places.acquire(origin(n % 3), 'z', now), Admission::Admitted(_)));
+            assert!(matches!(slots.acquire(origin(n % 3), 'z', now), Admission::Admitted(_)));
         }
-        assert!(matches!(places.acquire(origin(7), 'a', now), Admission::Evicts(..)));
+        assert!(matches!(slots.acquire(origin(7), 'a', now), Admission::Evicts(..)));
         assert_eq!(
-            places.acquire(origin(0), 'z', now),
+            slots.acquire(origin(0), 'z', now),
             Admission::Full,
             "it holds as many as others"
         );
-        let held: Vec<_> = places.held.values().map(BTreeMap::len).collect();
+        let held: Vec<_> = slots.held.values().map(BTreeMap::len).collect();
         assert_eq!(held, [3, 4, 4, 1]);
     }
 
     struct PendingLogin {
         origin: Origin,
-        owes: bool,
+        awaits_client: bool,
         since: Instant,
     }
 
     /// The slots, and a plain list of the connections to compare them with.
     struct World {
-        places: Slots<Ticket>,
+        slots: Slots<Ticket>,
         inside: BTreeMap<Ticket, PendingLogin>,
         now: Instant,
     }
@@ -233,17 +233,19 @@ mod tests {
 
         fn come(&mut self, from: Origin) {
             let own = self.holds(from);
-            let crowded = own >= self.places.per_origin;
-            let need = crowded || self.inside.len() >= self.places.capacity;
+            let crowded = own >= self.slots.per_origin;
+            let need = crowded || self.inside.len() >= self.slots.capacity;
             // A connection is identified by the ticket that it will get.
-            let number = self.places.next + 1;
-            match self.places.acquire(from, number, self.now) {
+            let number = self.slots.next + 1;
+            match self.slots.acquire(from, number, self.now) {
                 Admission::Admitted(ticket) => assert!(ticket == number && !need),
                 Admission::Evicts(ticket, gone) => {
                     assert!(ticket == number && need, "nobody goes without need");
                     let gone = self.inside.remove(&gone).expect("one that was in");
                     let theirs = self.holds(gone.origin) + 1;
-                    assert!(gone.owes && (gone.origin == from || !crowded && theirs >= own));
+                    assert!(
+                        gone.awaits_client && (gone.origin == from || !crowded && theirs >= own)
+                    );
                     assert!(self.now - gone.since > MIN_HOLD || theirs > own + 1);
                 }
                 Admission::Full => {
@@ -255,34 +257,37 @@ mod tests {
                         } else {
                             Some(self.holds(permit.origin)) == most
                         };
-                        asked && permit.owes && self.now - permit.since > MIN_HOLD
+                        asked && permit.awaits_client && self.now - permit.since > MIN_HOLD
                     });
                     assert!(!could_go, "somebody could have gone");
                     return;
                 }
             }
-            self.inside.insert(number, PendingLogin { origin: from, owes: true, since: self.now });
+            self.inside.insert(
+                number,
+                PendingLogin { origin: from, awaits_client: true, since: self.now },
+            );
         }
 
-        fn turn(&mut self, ticket: Ticket, owes: bool) {
+        fn turn(&mut self, ticket: Ticket, awaits_client: bool) {
             let Some(permit) = self.inside.get_mut(&ticket) else { return };
-            permit.owes = owes;
-            self.places.set_client_turn(permit.origin, ticket, owes);
+            permit.awaits_client = awaits_client;
+            self.slots.set_client_turn(permit.origin, ticket, awaits_client);
         }
 
         fn leave(&mut self, ticket: Ticket) {
             let Some(permit) = self.inside.remove(&ticket) else { return };
-            assert_eq!(self.places.release(permit.origin, ticket), Some(ticket));
-            assert_eq!(self.places.release(permit.origin, ticket), None);
+            assert_eq!(self.slots.release(permit.origin, ticket), Some(ticket));
+            assert_eq!(self.slots.release(permit.origin, ticket), None);
         }
     }
 
     #[test]
     fn bounds_hold_and_only_idle_logins_are_evicted() {
         seeds(400, |rng| {
-            let places = Slots::new(rng.random_range(1..30), rng.random_range(1..12));
-            let (all, each) = (places.capacity, places.per_origin);
-            let mut world = World { places, inside: BTreeMap::new(), now: Instant::now() };
+            let slots = Slots::new(rng.random_range(1..30), rng.random_range(1..12));
+            let (all, each) = (slots.capacity, slots.per_origin);
+            let mut world = World { slots, inside: BTreeMap::new(), now: Instant::now() };
             for _ in 0..300 {
                 world.now += Duration::from_millis(rng.random_range(0..200));
                 match (rng.random_range(0..10), world.some(rng)) {
@@ -290,14 +295,14 @@ mod tests {
                     (7..9, Some(ticket)) => world.turn(ticket, rng.random_bool(0.5)),
                     (_, Some(ticket)) => world.leave(ticket),
                 }
-                assert_eq!(world.places.taken(), world.inside.len());
+                assert_eq!(world.slots.taken(), world.inside.len());
                 assert!(world.inside.len() <= all);
                 assert!((0..6).all(|n| world.holds(origin(n)) <= each));
             }
             while let Some(ticket) = world.some(rng) {
                 world.leave(ticket);
             }
-            assert!(world.places.held.is_empty(), "nobody is remembered");
+            assert!(world.slots.held.is_empty(), "nobody is remembered");
         });
     }
 }

@@ -43,12 +43,12 @@ impl Audience {
 }
 
 /// Tells the sessions here that a user came online or went offline.
-pub(super) fn tell_user(ctx: &ServerContext, user: UserId, online: bool) {
+pub(super) fn publish_user(ctx: &ServerContext, user: UserId, online: bool) {
     let mut after = Bound::Unbounded;
     loop {
         let page = ctx.setup.state.read(|r| Audience::page(&r.state, user, after));
         let users: Vec<UserId> = page.users.into_iter().collect();
-        ctx.hub.tell_presence(&users, |news| {
+        ctx.hub.queue_presence(&users, |news| {
             news.users.insert(user, online);
         });
         page.large_rooms.into_iter().for_each(|room| ctx.setup.presence.rooms().on_changed(room));
@@ -74,9 +74,9 @@ pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId
 }
 
 /// Tells the sessions here that a user is writing.
-pub(super) fn tell_writer(ctx: &ServerContext, writer: Writer) {
+pub(super) fn publish_writer(ctx: &ServerContext, writer: Writer) {
     let readers = ctx.setup.state.read(|r| readers(&r.state, writer));
-    ctx.hub.tell_presence(&readers, |news| {
+    ctx.hub.queue_presence(&readers, |news| {
         news.writing.insert(writer);
     });
 }
@@ -92,7 +92,7 @@ pub(super) fn count_rooms(ctx: &ServerContext, now: Instant) {
         let online = members.as_ref().map(|members| ctx.setup.presence.roster().count(members));
         let is_news = ctx.setup.presence.rooms().set(id, online, now);
         if let (true, Some(members), Some(online)) = (is_news, members, online) {
-            ctx.hub.tell_presence(&members, |news| {
+            ctx.hub.queue_presence(&members, |news| {
                 news.rooms.insert(id, online);
             });
         }

@@ -36,14 +36,14 @@ impl UserList {
 
 /// Why a user is online at this server.
 #[derive(Clone, Copy, Debug, Default)]
-struct Reason {
+struct OnlineReason {
     /// Connections here.
     sessions: usize,
     /// Without a connection, the user is online until then.
     until: Option<Instant>,
 }
 
-impl Reason {
+impl OnlineReason {
     fn is_over(&self, now: Instant) -> bool {
         self.sessions == 0 && self.until.is_none_or(|until| until <= now)
     }
@@ -57,7 +57,7 @@ struct Server {
     /// Users in `list` that the full list being received has not named yet.
     unconfirmed: BTreeSet<UserId>,
     /// Users whose local changes have not been sent to it yet.
-    untold: BTreeSet<UserId>,
+    unsent: BTreeSet<UserId>,
     /// Local writers that have not been sent to it yet.
     writers: BTreeSet<Writer>,
     /// The next message to it begins the whole list.
@@ -77,7 +77,7 @@ impl Server {
         Self {
             list: UserList::default(),
             unconfirmed: BTreeSet::new(),
-            untold: own.users.clone(),
+            unsent: own.users.clone(),
             writers: BTreeSet::new(),
             all: true,
             resend: false,
@@ -87,12 +87,12 @@ impl Server {
         }
     }
 
-    fn has_news(&self) -> bool {
-        self.all || self.resend || !self.untold.is_empty() || !self.writers.is_empty()
+    fn has_changes(&self) -> bool {
+        self.all || self.resend || !self.unsent.is_empty() || !self.writers.is_empty()
     }
 
     fn is_due(&self, now: Instant) -> bool {
-        self.gone.is_none() && now >= self.ready && (self.has_news() || now >= self.check)
+        self.gone.is_none() && now >= self.ready && (self.has_changes() || now >= self.check)
     }
 
     fn message(&mut self, own: &UserList, now: Instant) -> PeerPresence {
@@ -100,12 +100,12 @@ impl Server {
         let writing = take(&mut self.writers);
         let mut message = PeerPresence { all, resend, writing, ..PeerPresence::default() };
         for _ in 0..limits::PRESENCE_USERS {
-            let Some(user) = self.untold.pop_first() else { break };
+            let Some(user) = self.unsent.pop_first() else { break };
             let is_online = own.users.contains(&user);
             let part = if is_online { &mut message.online } else { &mut message.offline };
             part.insert(user);
         }
-        message.check = self.untold.is_empty().then_some(own.check);
+        message.check = self.unsent.is_empty().then_some(own.check);
         self.ready = now + limits::PRESENCE_INTERVAL;
         self.check = now + limits::PRESENCE_CHECK;
         message
@@ -143,7 +143,7 @@ impl Server {
 #[derive(Debug, Default)]
 pub(super) struct Roster {
     /// The users who are online here. The leader has those of linked clusters, too.
-    own: BTreeMap<UserId, Reason>,
+    own: BTreeMap<UserId, OnlineReason>,
     /// The same users, as the list that is sent to the other servers.
     list: UserList,
     servers: BTreeMap<u32, Server>,
@@ -200,7 +200,7 @@ impl Roster {
         gone.into_iter().for_each(|user| self.leave(user, now, now));
         for user in online.iter().copied().filter(|user| is_theirs(*user)) {
             let until = Some(now + limits::LINK_PRESENCE_TIME);
-            self.own.insert(user, Reason { sessions: 0, until });
+            self.own.insert(user, OnlineReason { sessions: 0, until });
             self.set_own(user, true);
         }
     }
@@ -210,7 +210,7 @@ impl Roster {
             return;
         }
         for server in self.servers.values_mut() {
-            server.untold.insert(user);
+            server.unsent.insert(user);
         }
         self.on_changed(user, OWN);
     }
@@ -250,7 +250,7 @@ impl Roster {
         let server = self.servers.entry(from).or_insert_with(|| Server::new(own, now));
         if message.resend {
             server.all = true;
-            server.untold.clone_from(&own.users);
+            server.unsent.clone_from(&own.users);
         }
         if message.all {
             // It may have restarted and lost our list, which the checksum reveals.
@@ -307,12 +307,12 @@ impl Roster {
         let Some(server) = self.servers.get_mut(&node_id) else { return };
         server.all |= message.all;
         server.resend |= message.resend;
-        server.untold.extend(message.online);
-        server.untold.extend(message.offline);
+        server.unsent.extend(message.online);
+        server.unsent.extend(message.offline);
     }
 
     /// Users who came online or went offline, and writers, for the sessions here.
-    pub(super) fn take_news(&mut self) -> (Vec<(UserId, bool)>, BTreeSet<Writer>) {
+    pub(super) fn take_changes(&mut self) -> (Vec<(UserId, bool)>, BTreeSet<Writer>) {
         let mut users = Vec::new();
         while users.len() < limits::PRESENCE_USERS
             && let Some(user) = self.changed.pop_first()
@@ -325,7 +325,8 @@ impl Roster {
     /// When there is something to do next, unless something happens before.
     #[must_use]
     pub(super) fn next(&self, now: Instant) -> Instant {
-        let due = self.servers.values().filter(|server| server.gone.is_none() && server.has_news());
+        let due =
+            self.servers.values().filter(|server| server.gone.is_none() && server.has_changes());
         let due = due.map(|server| server.ready).min();
         let tick = now + limits::PRESENCE_INTERVAL;
         due.map_or(tick, |due| due.min(tick))

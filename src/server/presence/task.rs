@@ -38,7 +38,7 @@ fn step(ctx: &ServerContext, now: Instant) -> Instant {
     let (messages, (users, writers)) = {
         let mut roster = ctx.setup.presence.roster();
         roster.on_tick(&connected, now);
-        (roster.messages(now), roster.take_news())
+        (roster.messages(now), roster.take_changes())
     };
     for (node_id, message) in messages {
         let payload = message.encode();
@@ -49,8 +49,8 @@ fn step(ctx: &ServerContext, now: Instant) -> Instant {
             ctx.setup.presence.roster().on_not_sent(node_id, message);
         }
     }
-    users.into_iter().for_each(|(user, online)| audience::tell_user(ctx, user, online));
-    writers.into_iter().for_each(|writer| audience::tell_writer(ctx, writer));
+    users.into_iter().for_each(|(user, online)| audience::publish_user(ctx, user, online));
+    writers.into_iter().for_each(|writer| audience::publish_writer(ctx, writer));
     audience::count_rooms(ctx, now);
     ctx.setup.presence.roster().next(now)
 }

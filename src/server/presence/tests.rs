@@ -100,7 +100,7 @@ impl<'a> World<'a> {
         let Some(server) = self.servers.get_mut(&node_id) else { return };
         let Some(roster) = &mut server.roster else { return };
         roster.on_tick(&connected, now);
-        for (user, online) in roster.take_news().0 {
+        for (user, online) in roster.take_changes().0 {
             let is_news = if online { server.told.insert(user) } else { server.told.remove(&user) };
             assert!(is_news, "told twice that {user:?} is online: {online}");
         }
@@ -219,7 +219,7 @@ fn a_quick_reconnect_keeps_a_user_online() {
         let mut pair = Pair::new();
         pair.one.enter(user(1));
         pair.run(2);
-        assert_eq!(pair.two.take_news().0, [(user(1), true)]);
+        assert_eq!(pair.two.take_changes().0, [(user(1), true)]);
         // The first server is killed.
         for second in 0..20 {
             pair.now += Duration::from_secs(1);
@@ -228,7 +228,7 @@ fn a_quick_reconnect_keeps_a_user_online() {
             }
             pair.two.on_tick(&BTreeSet::new(), pair.now);
         }
-        let news = pair.two.take_news().0;
+        let news = pair.two.take_changes().0;
         assert_eq!(news, if comes_back { vec![] } else { vec![(user(1), false)] });
     }
 }
@@ -240,11 +240,11 @@ fn a_writer_is_told_everywhere_once_and_forgotten() {
     pair.one.write(writer, pair.now);
     pair.run(2);
     for roster in [&mut pair.one, &mut pair.two] {
-        assert_eq!(roster.take_news().1, BTreeSet::from([writer]));
+        assert_eq!(roster.take_changes().1, BTreeSet::from([writer]));
         assert_eq!(roster.writing().collect::<Vec<_>>(), [writer]);
     }
     pair.run(7);
-    assert_eq!((pair.one.take_news().1, pair.two.writing().count()), (BTreeSet::new(), 0));
+    assert_eq!((pair.one.take_changes().1, pair.two.writing().count()), (BTreeSet::new(), 0));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Rolls back an entry that cannot be applied, and finds the commands that fail.
 
-use super::quarantine::Case;
+use super::quarantine::PoisonCase;
 use super::{Replica, audiences};
 use crate::chat::command::Command;
 use crate::chat::state::{FORMAT, SHARDS_FORMAT, State};
@@ -16,7 +16,7 @@ use tokio::task::spawn_blocking;
 
 impl Replica {
     /// The poison entries, for [`super::quarantine::run`]. Without this call each one is an error.
-    pub(in crate::server) fn poison_entries(&mut self) -> mpsc::Receiver<Case> {
+    pub(in crate::server) fn poison_entries(&mut self) -> mpsc::Receiver<PoisonCase> {
         let (sender, cases) = mpsc::channel(1);
         self.cases = Some(sender);
         cases
@@ -46,8 +46,13 @@ impl Replica {
         };
         let hash = stored::next_hash(&self.checkpoint.hash, &rows);
         let (agreed, agreement) = oneshot::channel();
-        let case =
-            Case { index: entry.id.index, hash, voters: membership.configs, left_out, agreed };
+        let case = PoisonCase {
+            index: entry.id.index,
+            hash,
+            voters: membership.configs,
+            left_out,
+            agreed,
+        };
         if cases.send(case).await.is_err() || agreement.await.is_err() {
             return Err(error);
         }

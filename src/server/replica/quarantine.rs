@@ -22,7 +22,7 @@ const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A poison entry at which apply waits for the other servers' agreement.
-pub(in crate::server) struct Case {
+pub(in crate::server) struct PoisonCase {
     pub(super) index: u64,
     /// The rolling hash after the entry without the commands that fail.
     pub(super) hash: [u8; 32],
@@ -37,7 +37,7 @@ pub(in crate::server) struct Case {
 type Proposal = watch::Sender<Option<(u64, [u8; 32])>>;
 
 /// Decides this server's cases and answers for those of others, until the server stops.
-pub(in crate::server) async fn run(ctx: Arc<ServerContext>, cases: mpsc::Receiver<Case>) {
+pub(in crate::server) async fn run(ctx: Arc<ServerContext>, cases: mpsc::Receiver<PoisonCase>) {
     let proposal = Proposal::default();
     let mut requests = ctx.node.requests(Topic::Quarantine);
     let answers = async {
@@ -62,7 +62,7 @@ async fn answer(ctx: &ServerContext, proposal: &Proposal, request: PeerRequest) 
     request.answer(result.unwrap_or(EntryResult::Unknown).encode());
 }
 
-async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Receiver<Case>) {
+async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Receiver<PoisonCase>) {
     let count = metrics::counter!("rustchat_raft_poison_entries_total");
     let mut last: Option<Instant> = None;
     while let Some(case) = cases.recv().await {
@@ -92,7 +92,7 @@ async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Recei
 }
 
 /// Asks until the answers suffice. Returns whether the commands may be left out.
-async fn agree(ctx: &ServerContext, case: &Case, is_repeat: bool) -> bool {
+async fn agree(ctx: &ServerContext, case: &PoisonCase, is_repeat: bool) -> bool {
     let begin = Instant::now();
     loop {
         let connected = ctx.node.askable();

@@ -41,7 +41,7 @@ pub(in crate::server) struct Finder {
     probe: Probe,
     state: StateReader,
     /// Keyed by an upper bound of the time of their unsearched messages.
-    places: BTreeMap<(u64, ConversationId), SearchCursor>,
+    cursors: BTreeMap<(u64, ConversationId), SearchCursor>,
     /// Results not sent yet, the newest first.
     found: Vec<Run>,
     /// Results that were sent, for deduplication: an edited message is found both at its own seq
@@ -58,15 +58,15 @@ impl Finder {
     pub(in crate::server) fn new(state: StateReader, order: SearchOrder) -> Self {
         let probe = Probe::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
         let left = order.limit.min(limits::SEARCH_RESULTS);
-        let places = places(&state, &order);
+        let cursors = cursors(&state, &order);
         let (found, sent) = (Vec::new(), BTreeSet::new());
-        Self { order, probe, state, places, found, sent, left, searched: 0, is_cut: false }
+        Self { order, probe, state, cursors, found, sent, left, searched: 0, is_cut: false }
     }
 
     /// Searches this many messages first, for tests with short conversations.
     #[cfg(test)]
     pub(in crate::server) fn begin_with(&mut self, messages: u64) {
-        self.places.values_mut().for_each(|place| place.step = messages);
+        self.cursors.values_mut().for_each(|cursor| cursor.step = messages);
     }
 
     /// Number of messages that were searched.
@@ -82,13 +82,13 @@ impl Finder {
 
     /// Whether older messages match, too, or may do so.
     pub(in crate::server) fn has_more(&self) -> bool {
-        self.is_cut || !self.places.is_empty()
+        self.is_cut || !self.cursors.is_empty()
     }
 
     /// Where the newest message that was not searched may be: its latest possible time, its
     /// conversation and seq.
     fn newest(&self) -> Option<(u64, ConversationId, u64)> {
-        self.places.last_key_value().map(|((at_ms, id), place)| (*at_ms, *id, place.to))
+        self.cursors.last_key_value().map(|((at_ms, id), cursor)| (*at_ms, *id, cursor.to))
     }
 
     /// Searches the next part. Returns false at the end.
@@ -96,32 +96,32 @@ impl Finder {
         if self.left == 0 {
             return Ok(false);
         }
-        let Some(((at_ms, id), mut place)) = self.places.pop_last() else { return Ok(false) };
+        let Some(((at_ms, id), mut cursor)) = self.cursors.pop_last() else { return Ok(false) };
         let user = self.order.user;
         // The user may have left the conversation since the last step.
         let Ok(first) = self.state.read(|r| kept_from(&r.state, user, id)) else {
             return Ok(true);
         };
         let first = first.max(1);
-        if place.is_ordered && at_ms < self.order.after_ms {
+        if cursor.is_ordered && at_ms < self.order.after_ms {
             return Ok(true);
         }
-        if !std::mem::replace(&mut place.is_begun, true) {
-            place.to = self.last_wanted(reader, (id, at_ms), place, first)?;
+        if !std::mem::replace(&mut cursor.is_begun, true) {
+            cursor.to = self.last_wanted(reader, (id, at_ms), cursor, first)?;
         }
-        if place.to < first {
+        if cursor.to < first {
             return Ok(true);
         }
-        let from = first.max((place.to + 1).saturating_sub(place.step));
-        let found = reader.find(id, (from, place.to), &self.probe)?;
+        let from = first.max((cursor.to + 1).saturating_sub(cursor.step));
+        let found = reader.find(id, (from, cursor.to), &self.probe)?;
         // Only this clamp guarantees that the search makes progress.
-        let from = found.from.clamp(from, place.to);
-        self.searched += place.to + 1 - from;
+        let from = found.from.clamp(from, cursor.to);
+        self.searched += cursor.to + 1 - from;
         self.add(found.runs, first);
         if from > first {
-            place.to = from - 1;
-            place.step = (place.step * 4).min(limits::SEARCH_STEP);
-            self.places.insert((found.at_ms.min(at_ms), id), place);
+            cursor.to = from - 1;
+            cursor.step = (cursor.step * 4).min(limits::SEARCH_STEP);
+            self.cursors.insert((found.at_ms.min(at_ms), id), cursor);
         }
         Ok(true)
     }
@@ -132,16 +132,16 @@ impl Finder {
         &self,
         reader: &Reader,
         (id, at_ms): (ConversationId, u64),
-        place: SearchCursor,
+        cursor: SearchCursor,
         first: u64,
     ) -> Result<u64, StoreError> {
         let before_ms = self.order.before_ms;
-        let is_long = place.to.saturating_sub(first) > place.step;
-        if !place.is_ordered || !is_long || at_ms < before_ms {
-            return Ok(place.to);
+        let is_long = cursor.to.saturating_sub(first) > cursor.step;
+        if !cursor.is_ordered || !is_long || at_ms < before_ms {
+            return Ok(cursor.to);
         }
         // All messages below `low` are old enough, those from `high` on are not.
-        let (mut low, mut high) = (first, place.to + 1);
+        let (mut low, mut high) = (first, cursor.to + 1);
         while low < high {
             let middle = low + (high - low) / 2;
             match reader.time_of(id, middle) {
@@ -158,13 +158,13 @@ impl Finder {
     /// Adds results of a conversation in which the user may read the messages from `first` on.
     fn add(&mut self, found: Vec<Run>, first: u64) {
         let times = self.order.after_ms..self.order.before_ms;
-        let place = |run: &Run| (run.conversation, run.first_seq);
+        let key = |run: &Run| (run.conversation, run.first_seq);
         self.found.extend(found.into_iter().filter(|run| {
-            let is_new = run.first_seq >= first && !self.sent.contains(&place(run));
+            let is_new = run.first_seq >= first && !self.sent.contains(&key(run));
             is_new && times.contains(&run.at_ms)
         }));
         self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
-        self.found.dedup_by_key(|run| place(run));
+        self.found.dedup_by_key(|run| key(run));
         if self.found.len() > self.left {
             self.found.truncate(self.left);
             self.is_cut = true;
@@ -195,26 +195,26 @@ impl Finder {
 }
 
 /// The conversations to search.
-fn places(
+fn cursors(
     state: &StateReader,
     order: &SearchOrder,
 ) -> BTreeMap<(u64, ConversationId), SearchCursor> {
-    let mut places = BTreeMap::new();
+    let mut cursors = BTreeMap::new();
     let mut after = Bound::Unbounded;
     loop {
         let part: Vec<_> = state.read(|r| {
             let listed = r.state.listed_after(order.user, after);
             let shown = listed.filter(|one| order.rooms || matches!(one, Listed::Direct(_)));
-            shown.take(LISTED).map(|one| place(&r.state, one)).collect()
+            shown.take(LISTED).map(|one| cursor(&r.state, one)).collect()
         });
-        let Some(((_, last), _)) = part.last() else { return places };
+        let Some(((_, last), _)) = part.last() else { return cursors };
         after = Bound::Excluded(*last);
         let is_wanted = |id: ConversationId| order.place.is_none_or(|only| only == id);
-        places.extend(part.into_iter().filter(|((_, id), _)| is_wanted(*id)));
+        cursors.extend(part.into_iter().filter(|((_, id), _)| is_wanted(*id)));
     }
 }
 
-fn place(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCursor) {
+fn cursor(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCursor) {
     let (to, at_ms, is_ordered) = match listed {
         Listed::Direct(direct) => {
             let row = &direct.row;

@@ -110,9 +110,9 @@ struct Search {
 }
 
 /// Why a search ends early.
-enum Stop {
+enum EarlyEnd {
     /// The client has ended it, or is gone.
-    Unwanted,
+    Cancelled,
     /// The client has stopped reading.
     Stuck,
 }
@@ -146,8 +146,10 @@ impl Search {
             }
             match self.send(found) {
                 Ok(()) => reported = Instant::now(),
-                Err(Stop::Unwanted) => return None,
-                Err(Stop::Stuck) => return refused("the client did not read the results in time"),
+                Err(EarlyEnd::Cancelled) => return None,
+                Err(EarlyEnd::Stuck) => {
+                    return refused("the client did not read the results in time");
+                }
             }
         }
         if self.reader.has_skipped() {
@@ -163,7 +165,7 @@ impl Search {
     }
 
     /// Sends results, or only the progress.
-    fn send(&self, mut runs: Vec<Run>) -> Result<(), Stop> {
+    fn send(&self, mut runs: Vec<Run>) -> Result<(), EarlyEnd> {
         loop {
             let mut bytes = 0;
             let fitting = runs.iter().take_while(|run| {
@@ -183,8 +185,8 @@ impl Search {
             let sent = async { timeout(CLIENT_TIME, self.out.send(frame)).await };
             match self.reader.runtime.block_on(sent) {
                 Ok(Ok(())) => {}
-                Ok(Err(_)) => return Err(Stop::Unwanted),
-                Err(_) => return Err(Stop::Stuck),
+                Ok(Err(_)) => return Err(EarlyEnd::Cancelled),
+                Err(_) => return Err(EarlyEnd::Stuck),
             }
             if rest.is_empty() {
                 return Ok(());

@@ -104,7 +104,7 @@ impl Session {
         let Some(own) = self.phase.account() else { return };
         let (passwords, password_hash) = match result {
             Ok(PasswordChange::Hashed { passwords, password_hash }) => (passwords, password_hash),
-            Ok(PasswordChange::There) => return self.settle(request, Ok(())),
+            Ok(PasswordChange::AlreadySet) => return self.settle(request, Ok(())),
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
             Err(_) => return self.settle(request, Err(Refusal::Overloaded)),
         };

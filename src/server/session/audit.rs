@@ -35,7 +35,7 @@ impl LoginAttempt {
                 return Entry::refused(self.user, from, via, "too many attempts");
             }
         };
-        Entry::login(self.user, from, via).saying(what)
+        Entry::login(self.user, from, via).with_text(what)
     }
 }
 

@@ -116,12 +116,12 @@ impl Delivery {
         let is_last = listed.len() < limits::CONVERSATIONS_PER_FRAME;
         let infos = listed.into_iter().filter_map(|one| match one {
             Listed::Direct(direct) => {
-                self.look_at(direct);
+                self.add_direct(direct);
                 Some(info(state, direct))
             }
             Listed::Room(_) if !self.with_rooms => None,
             Listed::Room(room) => {
-                let pushed_from = self.look_at_room(room);
+                let pushed_from = self.add_room(room);
                 Some(with_start(describe(state, room.room, self.user, true), pushed_from))
             }
         });
@@ -135,15 +135,15 @@ impl Delivery {
         infos
     }
 
-    fn look_at(&mut self, room: &ConversationState) {
+    fn add_direct(&mut self, room: &ConversationState) {
         let (id, last) = (room.row.id, room.row.last_seq);
         let read = room.marks.get(&self.user).map_or(0, |(_, read)| *read);
         let have = if self.started { 0 } else { self.have.get(&id).copied().unwrap_or(read) };
-        self.place(id, have, last);
+        self.track(id, have, last);
     }
 
     /// Returns the first seq of the room to push. A user who is only invited gets no messages.
-    fn look_at_room(&mut self, listed: ListedRoom<'_>) -> u64 {
+    fn add_room(&mut self, listed: ListedRoom<'_>) -> u64 {
         let (row, member) = (&listed.room.row, listed.member);
         if !member.role.is_present() {
             self.forget(row.id);
@@ -157,22 +157,22 @@ impl Delivery {
             _ => member.read.max(recent),
         };
         let hidden = member.visible_from.saturating_sub(1);
-        self.place(row.id, start.max(hidden), row.last_seq);
-        let Some(place) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
+        self.track(row.id, start.max(hidden), row.last_seq);
+        let Some(position) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
         if row.original.is_some() {
             // The client learns the seqs of its own messages from the push.
-            place.echo = u64::MAX;
+            position.echo = u64::MAX;
         }
         // The user may have left and joined again without this session noticing.
-        place.sent = place.sent.max(hidden);
-        place.sent + 1
+        position.sent = position.sent.max(hidden);
+        position.sent + 1
     }
 
-    fn place(&mut self, id: ConversationId, have: u64, last: u64) {
+    fn track(&mut self, id: ConversationId, have: u64, last: u64) {
         let fresh = Position { sent: have.min(last), last, echo: last };
-        let place = self.positions.entry(id).or_insert(fresh);
-        place.last = place.last.max(last);
-        if place.sent < place.last {
+        let position = self.positions.entry(id).or_insert(fresh);
+        position.last = position.last.max(last);
+        if position.sent < position.last {
             self.lagging.insert(id);
         }
     }
@@ -194,11 +194,11 @@ impl Delivery {
         // Messages since the user joined follow as events.
         let echo = if listed.room.row.original.is_some() { u64::MAX } else { first };
         let fresh = Position { sent: first, last: first, echo };
-        let place = self.positions.entry(id).or_insert(fresh);
+        let position = self.positions.entry(id).or_insert(fresh);
         // The user may have left and joined again meanwhile.
-        place.sent = place.sent.max(member.visible_from.saturating_sub(1));
-        place.last = place.last.max(place.sent);
-        Some(place.sent + 1)
+        position.sent = position.sent.max(member.visible_from.saturating_sub(1));
+        position.last = position.last.max(position.sent);
+        Some(position.sent + 1)
     }
 
     /// Stops pushing the rooms that the user has left without this session noticing. Returns them.
@@ -235,20 +235,20 @@ impl Delivery {
     /// Handles new messages. Returns the push if it directly follows the last one.
     pub(super) fn on_posted(&mut self, posted: Posted) -> Option<Bytes> {
         // If the conversation is not listed yet, the listing will find these messages in the state.
-        let place = self.positions.get_mut(&posted.conversation)?;
-        place.last = place.last.max(posted.last_seq);
-        if posted.last_seq <= place.sent {
+        let position = self.positions.get_mut(&posted.conversation)?;
+        position.last = position.last.max(posted.last_seq);
+        if posted.last_seq <= position.sent {
             return None;
         }
         self.unwritten.remove(&posted.conversation);
-        let follows = posted.first_seq == place.sent + 1 && self.scan.is_none();
+        let follows = posted.first_seq == position.sent + 1 && self.scan.is_none();
         if follows && !self.lagging.contains(&posted.conversation) {
             if posted.only == Some(self.device) {
-                place.sent = posted.last_seq;
+                position.sent = posted.last_seq;
                 return None;
             }
             if posted.push.is_some() {
-                place.sent = posted.last_seq;
+                position.sent = posted.last_seq;
                 return posted.push;
             }
         }
@@ -298,27 +298,27 @@ impl Delivery {
         let after = (Bound::Excluded(self.turn), Bound::Unbounded);
         let next = self.lagging.range(after).find(able);
         let id = *next.or_else(|| self.lagging.iter().find(able))?;
-        let place = self.positions.get(&id)?;
+        let position = self.positions.get(&id)?;
         self.reading = Some(id);
         self.turn = id;
-        let own = (self.device, place.echo);
-        Some(PageRequest { conversation: id, from: place.sent + 1, to: place.last, own })
+        let own = (self.device, position.echo);
+        Some(PageRequest { conversation: id, from: position.sent + 1, to: position.last, own })
     }
 
     /// Notes that messages up to `upto` were read. Returns how many of these seqs are to be sent: 0
     /// if the user has left the room meanwhile.
     pub(super) fn on_page(&mut self, conversation: ConversationId, upto: u64) -> u64 {
         self.reading = None;
-        let Some(place) = self.positions.get_mut(&conversation) else { return 0 };
-        if upto <= place.sent {
+        let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
+        if upto <= position.sent {
             // The messages are applied, but not in the store yet. `Posted` follows when they are.
             self.unwritten.insert(conversation);
             return 0;
         }
-        let seqs = upto - place.sent;
-        place.sent = upto;
-        place.last = place.last.max(upto);
-        if place.sent == place.last {
+        let seqs = upto - position.sent;
+        position.sent = upto;
+        position.last = position.last.max(upto);
+        if position.sent == position.last {
             self.lagging.remove(&conversation);
         }
         seqs

@@ -86,7 +86,7 @@ impl Session {
             let cursor = Cursor { cluster: meta.cluster, generation: meta.generation, positions };
             (last, unplaced, r.applied, cursor)
         });
-        self.tell_unplaced(unplaced, index);
+        self.send_unplaced(unplaced, index);
         self.phase = Phase::Live(Box::new(Live {
             account,
             sends: PendingSends::new(device, epoch, last, now),
@@ -106,7 +106,7 @@ impl Session {
     }
 
     /// Sends the outcomes of messages that were accepted for rooms of other clusters.
-    pub(super) fn tell_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: u64) {
+    pub(super) fn send_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: u64) {
         let last = |run: &OutcomeRun| run.first_number + u64::from(run.count) - 1;
         // Clients that do not know rooms could not read it.
         let upto = outcomes.iter().map(last).max().filter(|_| self.knows_rooms);

@@ -161,12 +161,12 @@ impl Session {
     }
 
     pub(super) fn send_welcome(&mut self) {
-        self.told_identity = self.setup.state.identity();
-        let (cluster, generation) = self.told_identity.unwrap_or_default();
+        self.welcome_identity = self.setup.state.identity();
+        let (cluster, generation) = self.welcome_identity.unwrap_or_default();
         let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
         let (began_ms, former) = self.setup.state.read(meta);
         let features = self.features();
-        self.told_features = features;
+        self.sent_features = features;
         self.send(ServerMsg::Welcome(Welcome {
             version: wire::VERSION,
             features,
@@ -194,11 +194,11 @@ impl Session {
     }
 
     /// Tells the client once all servers are upgraded, so that it may edit messages.
-    pub(super) fn tell_features(&mut self) {
-        if self.knows_edits && self.told_features & HAS_EDITS == 0 {
+    pub(super) fn send_features(&mut self) {
+        if self.knows_edits && self.sent_features & HAS_EDITS == 0 {
             let features = self.features();
-            if features != self.told_features {
-                self.told_features = features;
+            if features != self.sent_features {
+                self.sent_features = features;
                 self.send(ServerMsg::Features(features));
             }
         }
@@ -249,7 +249,12 @@ impl Session {
         self.phase = Phase::Login { device, attempt: Attempt::Hashing { name, credentials } };
     }
 
-    fn on_current(&mut self, device: DeviceId, name: UserName, credentials: Credentials) {
+    fn continue_registration(
+        &mut self,
+        device: DeviceId,
+        name: UserName,
+        credentials: Credentials,
+    ) {
         match self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id)) {
             Some(owner) => self.on_name_taken(device, name, owner, credentials),
             None => match self.may_register(&credentials) {
@@ -439,7 +444,7 @@ impl Session {
     pub(super) fn on_attached(&mut self, session: LoginId, user: UserId, epoch: u64) {
         let Some((device, login)) = self.take_proposed_login(session) else { return };
         // Only a welcome tells the client that its positions are from before a recovery.
-        if self.told_identity != self.setup.state.identity() {
+        if self.welcome_identity != self.setup.state.identity() {
             return self.close_with("the cluster was recovered during the login");
         }
         let (token, name) = (login.token, login.name.as_str().to_owned());
@@ -491,7 +496,7 @@ impl Session {
                 return self.defer_login(failure);
             }
             (Attempt::Registering { name, credentials }, Ok(())) => {
-                return self.on_current(device, name, credentials);
+                return self.continue_registration(device, name, credentials);
             }
             (Attempt::Token(proof), Ok(())) => proof,
             _ => return,

@@ -177,9 +177,9 @@ pub(crate) struct Session {
     claimed_name: Option<UserName>,
     logins: Vec<LoginAttempt>,
     /// Feature flags last sent to the client.
-    told_features: u64,
+    sent_features: u64,
     /// The cluster's ID and generation in the welcome.
-    told_identity: Option<(ClusterId, u64)>,
+    welcome_identity: Option<(ClusterId, u64)>,
     presence: PresenceFeed,
     /// Messages pushed since [`Session::take_pushed`].
     pushed: u64,
@@ -211,8 +211,8 @@ impl Session {
             knows_accounts: false,
             claimed_name: None,
             logins: Vec::new(),
-            told_features: 0,
-            told_identity: None,
+            sent_features: 0,
+            welcome_identity: None,
             presence: PresenceFeed::new(now),
             pushed: 0,
             deadline: now + limits::LOGIN_TIME,
@@ -283,7 +283,7 @@ impl Session {
         if let ClientMsg::Ping(token) = message {
             self.send(ServerMsg::Pong(token));
             if matches!(self.phase, Phase::Live(_)) {
-                self.tell_features();
+                self.send_features();
             }
             return;
         }
@@ -296,7 +296,7 @@ impl Session {
             Phase::Waiting { account, .. } | Phase::Starting { account, .. } => *account,
             Phase::Live(live) => live.account,
         };
-        self.tell_features();
+        self.send_features();
         self.on_live_message(account, message, now);
     }
 
@@ -370,7 +370,7 @@ impl Session {
                 let outcome = Outcome::Refused(refusal);
                 // Acknowledge their acceptance before the refusal.
                 self.pump(now);
-                self.tell_unplaced(vec![OutcomeRun { first_number, count, outcome }], index);
+                self.send_unplaced(vec![OutcomeRun { first_number, count, outcome }], index);
             }
             Event::Expected { next, .. } => self.on_expected(next, index, now),
             Event::Opened { conversation } => self.on_opened(conversation),
@@ -405,7 +405,7 @@ impl Session {
                 (sent.map_or(0, |sent| sent.last_number), unplaced, r.applied)
             });
             live.sends.on_state(last, applied, now);
-            self.tell_unplaced(unplaced, applied);
+            self.send_unplaced(unplaced, applied);
         }
         if let Some(delivery) = self.phase.delivery() {
             delivery.catch_up();
@@ -426,7 +426,7 @@ impl Session {
             // Entries that the old leader had not committed are lost.
             if let Phase::Live(live) = &mut self.phase {
                 live.paused_until = None;
-                live.sends.again();
+                live.sends.resubmit_all();
             }
             self.submit_login_at(now);
             self.submit_login(now);
@@ -449,7 +449,7 @@ impl Session {
             (Command::Send(send), SubmitError::NoLeader) => {
                 if let Phase::Live(live) = &mut self.phase {
                     live.paused_until = Some(now + SUBMIT_PAUSE);
-                    live.sends.not_taken(send.first_number);
+                    live.sends.resubmit_from(send.first_number);
                 }
             }
             _ => {

@@ -156,7 +156,7 @@ pub(crate) enum PasswordChange {
     /// The old password is wrong.
     Wrong,
     /// The new password is already set, as after an answer that was lost.
-    There,
+    AlreadySet,
     /// The old password is right, and the new one is hashed.
     Hashed {
         /// How often the password had been changed when the old one was checked.

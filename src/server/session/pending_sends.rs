@@ -214,7 +214,7 @@ impl PendingSends {
     /// Takes the commands to submit now, in order.
     pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
         if !self.pending.is_empty() && now >= self.moved + self.time_limit {
-            self.again();
+            self.resubmit_all();
             self.moved = now;
             self.time_limit = (self.time_limit * 2).min(RESUBMIT_MAX);
         }
@@ -228,13 +228,13 @@ impl PendingSends {
     }
 
     /// Marks everything pending for another submission, because it may be lost.
-    pub(super) fn again(&mut self) {
+    pub(super) fn resubmit_all(&mut self) {
         self.pending.values_mut().for_each(|p| p.submitted = false);
     }
 
     /// Marks messages from this number on for another submission, because Raft rejected them for
     /// now.
-    pub(super) fn not_taken(&mut self, number: u64) {
+    pub(super) fn resubmit_from(&mut self, number: u64) {
         self.pending.range_mut(number..).for_each(|(_, p)| p.submitted = false);
     }
 
@@ -289,7 +289,7 @@ impl PendingSends {
             self.expected = Some(next);
         } else if gap.is_none_or(|gap| now >= gap.at + GAP_PAUSE) {
             self.gap = Some(Gap { next, tries: tries + 1, at: now });
-            self.again();
+            self.resubmit_all();
         }
     }
 

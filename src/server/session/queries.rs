@@ -163,28 +163,32 @@ async fn verify(
     name: &UserName,
     password: String,
 ) -> Result<Option<Verified>, Failure> {
-    may_try(ctx, peer, name)?;
+    check_throttle(ctx, peer, name)?;
     barrier(ctx).await?;
     let known = ctx.setup.state.read(|r| r.state.user_named(name).cloned());
     // The bot of a webhook has no password.
     let hash =
         known.as_ref().map(|user| user.password_hash.clone()).filter(|hash| !hash.is_empty());
-    let right = is_right(ctx, peer, password, hash).await?;
-    note(ctx, peer, name, right);
+    let right = check_password(ctx, peer, password, hash).await?;
+    record_attempt(ctx, peer, name, right);
     let proven =
         |user: User| Verified { user: user.id, passwords: user.passwords, token: rand::random() };
     Ok(known.filter(|_| right).map(proven))
 }
 
 /// Fails if this name and address must wait before another attempt.
-pub(crate) fn may_try(ctx: &ServerContext, peer: IpAddr, name: &UserName) -> Result<(), Failure> {
+pub(crate) fn check_throttle(
+    ctx: &ServerContext,
+    peer: IpAddr,
+    name: &UserName,
+) -> Result<(), Failure> {
     match lock(&ctx.throttle).wait(name.as_str(), peer, Instant::now()) {
         Some(wait) => Err(Failure::Busy(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))),
         None => Ok(()),
     }
 }
 
-pub(crate) async fn is_right(
+pub(crate) async fn check_password(
     ctx: &ServerContext,
     peer: IpAddr,
     password: String,
@@ -193,7 +197,7 @@ pub(crate) async fn is_right(
     ctx.passwords.verify(peer, password, hash).await.map_err(|_| Failure::Busy(BUSY_RETRY_AFTER_MS))
 }
 
-pub(crate) fn note(ctx: &ServerContext, peer: IpAddr, name: &UserName, right: bool) {
+pub(crate) fn record_attempt(ctx: &ServerContext, peer: IpAddr, name: &UserName, right: bool) {
     let mut throttle = lock(&ctx.throttle);
     if right {
         throttle.passed(name.as_str(), peer);
@@ -212,13 +216,13 @@ async fn new_password(
 ) -> Result<PasswordChange, Failure> {
     barrier(ctx).await?;
     let known = ctx.setup.state.read(|r| r.state.user(user).cloned()).ok_or(Failure::Failed)?;
-    may_try(ctx, peer, &known.name)?;
+    check_throttle(ctx, peer, &known.name)?;
     let hash = || Some(known.password_hash.clone());
-    let right = is_right(ctx, peer, wanted.old, hash()).await?;
-    let there = !right && is_right(ctx, peer, wanted.new.clone(), hash()).await?;
-    note(ctx, peer, &known.name, right || there);
+    let right = check_password(ctx, peer, wanted.old, hash()).await?;
+    let there = !right && check_password(ctx, peer, wanted.new.clone(), hash()).await?;
+    record_attempt(ctx, peer, &known.name, right || there);
     if there {
-        return Ok(PasswordChange::There);
+        return Ok(PasswordChange::AlreadySet);
     }
     if !right {
         return Ok(PasswordChange::Wrong);

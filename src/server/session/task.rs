@@ -141,7 +141,7 @@ impl SessionTask {
         stream: Stream,
         peer: SocketAddr,
         permits: Permits,
-        carried: Option<UserId>,
+        relayed_for: Option<UserId>,
     ) -> io::Result<Box<Self>> {
         let (mut reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
         reader.require_minimum_rate();
@@ -149,7 +149,7 @@ impl SessionTask {
         let cluster = cluster_state(&ctx.status());
         let session = Session::new(ctx.current_setup(), cluster, rand::random(), now);
         Ok(Box::new(Self {
-            session: session.relayed_for(carried),
+            session: session.relayed_for(relayed_for),
             search: None,
             closing: false,
             held: 0,

@@ -30,7 +30,7 @@ async fn until_waiting(server: &Running) -> Status {
 async fn greeted(server: &Running, purpose: Purpose) -> ServerMsg {
     let device = (purpose == Purpose::Chat).then_some(DeviceId([1; 16]));
     let (min, max, features) = (1, 1, 0);
-    let mut wire = Wire::open(server).await;
+    let mut wire = RawClient::open(server).await;
     let hello = Hello {
         min,
         max,

@@ -33,7 +33,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         Query::NewPassword { wanted, .. } => QueryResult::NewPassword {
             request: wanted.request,
             keep_devices: wanted.keep_devices,
-            result: result(fine).map(|()| PasswordChange::There),
+            result: result(fine).map(|()| PasswordChange::AlreadySet),
         },
         Query::Barrier => QueryResult::Barrier(result(fine)),
         Query::Applied(_) => QueryResult::Applied(fine),

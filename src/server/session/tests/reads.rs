@@ -20,18 +20,18 @@ const ROOM: ConversationId = ConversationId(1);
 
 /// The sender of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Who {
+pub(super) enum Caller {
     /// Welcomed, not logged in.
     Unknown,
     /// Logged in, not resumed.
-    Entered,
+    LoggedIn,
     /// The user with this device: 1 is Alice, 2 is Bob, 3 is Carol, who is in no conversation.
-    Inside(u8),
+    Resumed(u8),
 }
 
 /// The result of a request.
 #[derive(Debug, PartialEq, Eq)]
-enum Gets {
+enum Effect {
     /// The connection ends, because the request breaks the protocol.
     Disconnected,
     Refused(Refusal),
@@ -45,14 +45,14 @@ enum Gets {
     Nothing,
 }
 
-pub(super) fn session(server: &Server, who: Who) -> Session {
-    let device = if let Who::Inside(device) = who { device } else { 1 };
+pub(super) fn session(server: &Server, who: Caller) -> Session {
+    let device = if let Caller::Resumed(device) = who { device } else { 1 };
     let mut session = welcomed(server, device);
-    if who == Who::Unknown {
+    if who == Caller::Unknown {
         return session;
     }
     let_in(server, &mut session, device);
-    if who == Who::Entered {
+    if who == Caller::LoggedIn {
         return session;
     }
     let (cursor, have) = (Cursor::default(), Vec::new());
@@ -62,27 +62,27 @@ pub(super) fn session(server: &Server, who: Who) -> Session {
     session
 }
 
-fn gets(server: &Server, who: Who, message: ClientMsg) -> Gets {
+fn gets(server: &Server, who: Caller, message: ClientMsg) -> Effect {
     let mut session = session(server, who);
     session.on_frame(message, Instant::now());
     let outputs = session.outputs();
     if outputs.contains(&Output::Close) {
-        return Gets::Disconnected;
+        return Effect::Disconnected;
     }
     match outputs.into_iter().next() {
-        None => Gets::Nothing,
+        None => Effect::Nothing,
         Some(Output::Send(ServerMsg::Refused { request: 5, refusal, .. })) => {
-            Gets::Refused(refusal)
+            Effect::Refused(refusal)
         }
         Some(Output::Ask(
             Query::History(_, Fetch { conversation: ROOM, .. })
             | Query::Message { conversation: ROOM, .. },
-        )) => Gets::Page,
-        Some(Output::Ask(Query::Lookup { user, .. })) => Gets::Found(user.number),
+        )) => Effect::Page,
+        Some(Output::Ask(Query::Lookup { user, .. })) => Effect::Found(user.number),
         Some(Output::Send(ServerMsg::Devices { devices, .. })) => {
-            Gets::Devices(devices.iter().map(|device| device.id.0[0]).collect())
+            Effect::Devices(devices.iter().map(|device| device.id.0[0]).collect())
         }
-        Some(Output::Marks(advances)) => Gets::Moves(advances[0].user.number),
+        Some(Output::Marks(advances)) => Effect::Moves(advances[0].user.number),
         Some(other) => panic!("{other:?}"),
     }
 }
@@ -117,30 +117,30 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
     };
     let bob = Some(UserId { cluster: ClusterId([7; 16]), number: 2 });
     let lookup = ClientMsg::Lookup { request, name: "bob".to_owned() };
-    let (alice, other, stranger) = (Who::Inside(1), Who::Inside(2), Who::Inside(3));
+    let (alice, other, stranger) = (Caller::Resumed(1), Caller::Resumed(2), Caller::Resumed(3));
     let nowhere = Refusal::NoSuchConversation;
     let table = [
-        (fetch(ROOM, false), [Gets::Page, Gets::Page, Gets::Refused(Refusal::NotMember)]),
-        (fetch(ROOM, true), [Gets::Page, Gets::Page, Gets::Refused(Refusal::NotMember)]),
-        (one(ROOM), [Gets::Page, Gets::Page, Gets::Refused(Refusal::NotMember)]),
+        (fetch(ROOM, false), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
+        (fetch(ROOM, true), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
+        (one(ROOM), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
         (
             fetch(ConversationId(9), false),
-            [Gets::Refused(nowhere), Gets::Refused(nowhere), Gets::Refused(nowhere)],
+            [Effect::Refused(nowhere), Effect::Refused(nowhere), Effect::Refused(nowhere)],
         ),
-        (lookup, [Gets::Found(1), Gets::Found(2), Gets::Found(3)]),
+        (lookup, [Effect::Found(1), Effect::Found(2), Effect::Found(3)]),
         (
             ClientMsg::Devices { request },
-            [Gets::Devices(vec![1]), Gets::Devices(vec![2]), Gets::Devices(vec![3])],
+            [Effect::Devices(vec![1]), Effect::Devices(vec![2]), Effect::Devices(vec![3])],
         ),
         // Alice wrote the message, so it counts as read by her.
-        (mark(ROOM, None), [Gets::Nothing, Gets::Moves(2), Gets::Nothing]),
-        (mark(ROOM, bob), [Gets::Nothing, Gets::Moves(2), Gets::Nothing]),
+        (mark(ROOM, None), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
+        (mark(ROOM, bob), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
     ];
     for (message, wanted) in table {
-        for who in [Who::Unknown, Who::Entered] {
+        for who in [Caller::Unknown, Caller::LoggedIn] {
             assert_eq!(
                 gets(&server, who, message.clone()),
-                Gets::Disconnected,
+                Effect::Disconnected,
                 "{who:?}: {message:?}"
             );
         }
@@ -244,7 +244,7 @@ fn a_private_room_is_read_by_its_members_from_their_joining_on() {
     let server = with_a_room();
     let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: false };
     let first = |device| {
-        let mut session = session(&server, Who::Inside(device));
+        let mut session = session(&server, Caller::Resumed(device));
         session.on_frame(ClientMsg::Fetch(fetch), Instant::now());
         match &session.outputs()[..] {
             [Output::Ask(Query::History(_, fetch))] => Ok(fetch.from),
@@ -308,7 +308,7 @@ fn only_members_are_told_who_else_is_in_a_private_room_and_online() {
 fn a_private_room_is_listed_for_its_members_alone() {
     let server = with_a_room();
     let listed = |device| {
-        let mut session = session(&server, Who::Inside(device));
+        let mut session = session(&server, Caller::Resumed(device));
         let (search, after) = ("#OP".to_owned(), String::new());
         session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
         match &session.outputs()[..] {

@@ -1,7 +1,7 @@
 //! Searches: that they find everything and, above all, nothing that the user may not read.
 
 use super::login::server;
-use super::reads::{Who, session, with_a_room};
+use super::reads::{Caller, session, with_a_room};
 use super::world::{Server, block_on};
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target};
 use crate::chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
@@ -251,7 +251,7 @@ fn words_are_found_only_by_those_who_may_read_them() {
 fn a_search_is_checked_before_it_starts() {
     let server = with_a_room();
     let asked = |device, author: &str, place: &str, word: &str| {
-        let mut session = session(&server, Who::Inside(device));
+        let mut session = session(&server, Caller::Resumed(device));
         let search = Search {
             request: 5,
             words: vec![word.to_owned()],

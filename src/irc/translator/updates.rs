@@ -2,7 +2,7 @@
 
 use super::channels::RoomListing;
 use super::users::WhoListing;
-use super::{Reading, Translator, View, explained};
+use super::{QueryState, Translator, View, explained};
 use crate::chat::ids::ConversationId;
 use crate::chat::message::{Body, KIND_NOTE, Run};
 use crate::chat::note::Note;
@@ -12,7 +12,7 @@ use crate::limits;
 use crate::wire::message::{ClientMsg, MarkEntry, ServerMsg};
 use std::time::Duration;
 
-pub(super) enum News {
+pub(super) enum Update {
     Session(Box<ServerMsg>),
     Welcome,
     /// A room or the user's role in it may have changed.
@@ -33,15 +33,15 @@ pub(super) enum News {
 }
 
 impl Translator {
-    pub(super) fn queue_news(&mut self, message: ServerMsg) {
+    pub(super) fn queue_update(&mut self, message: ServerMsg) {
         match message {
             ServerMsg::Push { runs, .. } => {
                 let runs = runs.into_iter().filter(|run| !run.is_placeholder());
-                self.news.extend(runs.map(|run| News::Messages(run, 0)));
+                self.updates.extend(runs.map(|run| Update::Messages(run, 0)));
             }
             ServerMsg::Conversations(infos) => {
                 let rooms = infos.iter().filter(|info| info.room.is_some());
-                self.news.extend(rooms.map(|info| News::Room(info.id)));
+                self.updates.extend(rooms.map(|info| Update::Room(info.id)));
             }
             ServerMsg::Marked(marks) => {
                 let own = Some(self.user);
@@ -49,34 +49,36 @@ impl Translator {
                     self.on_marker(mark.conversation);
                 }
             }
-            other => self.news.push_back(News::Session(Box::new(other))),
+            other => self.updates.push_back(Update::Session(Box::new(other))),
         }
     }
 
     /// Writes the first item of the queue. The item is put back if it is unfinished or needs a
     /// read.
-    pub(super) fn tell(&mut self, view: View<'_>, mut news: News) {
+    pub(super) fn write_update(&mut self, view: View<'_>, mut update: Update) {
         let (state, mut is_done) = (view.state, true);
-        match news {
-            News::Session(message) => return self.on_session(view, *message),
-            News::Line(line) => return self.out.push(line),
-            News::Welcome => self.welcome(view),
-            News::Room(id) => self.tell_room(state, id),
-            News::Messages(ref run, ref mut told) => is_done = self.tell_messages(view, run, told),
-            News::Marker(id) => self.tell_marker(state, id),
-            News::MarkRead(id, ref target, time) => self.mark_read(view, id, target, time),
-            News::History(ref selection, ref target) => self.tell_history(**selection, target),
-            News::Fetched(ref run, batch) => self.tell_fetched(state, run, batch),
-            News::Rooms(ref mut listing) => is_done = self.list_rooms(state, listing),
-            News::Who(ref mut listing) => is_done = self.list_users(view, listing),
+        match update {
+            Update::Session(message) => return self.on_session(view, *message),
+            Update::Line(line) => return self.out.push(line),
+            Update::Welcome => self.welcome(view),
+            Update::Room(id) => self.write_room(state, id),
+            Update::Messages(ref run, ref mut written) => {
+                is_done = self.write_messages(view, run, written)
+            }
+            Update::Marker(id) => self.write_marker(state, id),
+            Update::MarkRead(id, ref target, time) => self.mark_read(view, id, target, time),
+            Update::History(ref selection, ref target) => self.write_history(**selection, target),
+            Update::Fetched(ref run, batch) => self.write_fetched(state, run, batch),
+            Update::Rooms(ref mut listing) => is_done = self.list_rooms(state, listing),
+            Update::Who(ref mut listing) => is_done = self.list_users(view, listing),
         }
         match self.reading {
-            Reading::Asked => is_done = false,
+            QueryState::Asked => is_done = false,
             // The state may have changed meanwhile, so that the answer was not needed.
-            Reading::Answered(_) | Reading::Idle => self.reading = Reading::Idle,
+            QueryState::Answered(_) | QueryState::Idle => self.reading = QueryState::Idle,
         }
         if !is_done {
-            self.news.push_front(news);
+            self.updates.push_front(update);
         }
     }
 
@@ -107,32 +109,36 @@ impl Translator {
             ServerMsg::Busy { retry_after_ms } => {
                 self.sends.resend_at(view.now + Duration::from_millis(retry_after_ms.into()));
             }
-            ServerMsg::Presence(news) => {
-                news.writing.into_iter().for_each(|writer| self.tell_writing(view.state, writer));
+            ServerMsg::Presence(presence) => {
+                presence
+                    .writing
+                    .into_iter()
+                    .for_each(|writer| self.write_typing(view.state, writer));
             }
             _ => {}
         }
     }
 
     /// Writes messages while there is room. Returns whether all are written.
-    fn tell_messages(&mut self, view: View<'_>, run: &Run, told: &mut usize) -> bool {
+    fn write_messages(&mut self, view: View<'_>, run: &Run, written: &mut usize) -> bool {
         let conversation = run.conversation;
         let Some(envelope) = self.envelope(view.state, run) else { return true };
         // The client has the room's state as of this seq. Earlier notes would revert it.
         let known = self.shown(conversation).map_or(0, |(_, seq)| seq);
         let mut lines = Vec::new();
-        for body in run.bodies.iter().skip(*told) {
+        for body in run.bodies.iter().skip(*written) {
             if self.output().len() >= limits::SESSION_OUT_BYTES {
                 return false;
             }
-            let (seq, number) = (run.first_seq + *told as u64, run.first_number + *told as u64);
-            *told += 1;
+            let (seq, number) =
+                (run.first_seq + *written as u64, run.first_number + *written as u64);
+            *written += 1;
             let is_note = body.kind == KIND_NOTE;
             let is_echoed = run.device == self.device && self.sends.is_own(number);
             if is_echoed || (is_note && (seq <= known || self.is_own_membership(run, body))) {
                 continue;
             }
-            self.keepalive.has_news |= !is_note;
+            self.keepalive.has_new_messages |= !is_note;
             self.render(&envelope, number, body, &mut lines);
             let is_reply = is_note && run.sender == self.user && self.is_changing();
             lines.drain(..).for_each(|line| self.write(line, is_reply));
@@ -144,7 +150,7 @@ impl Translator {
         true
     }
 
-    /// Whether a note says that the user joined or left. [`News::Room`] reports that, once.
+    /// Whether a note says that the user joined or left. [`Update::Room`] reports that, once.
     fn is_own_membership(&self, run: &Run, body: &Body) -> bool {
         match Note::of(body) {
             Some(Note::Joined | Note::Left) => run.sender == self.user,
