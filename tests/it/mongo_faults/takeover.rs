@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-/// A silent process is detected after 4 s. The rest allows for a slow machine.
+/// A silent owner can be replaced after 5 s. The rest allows for a slow machine.
 const TAKES: Duration = Duration::from_secs(30);
 
 /// A second process on a server's database, for the same node of the same cluster, as if on another
