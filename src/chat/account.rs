@@ -1,5 +1,6 @@
-//! Account changes by a user: revoked devices and a new password. Only the current session of one
-//! of the user's devices may request them. A repeated command gets the same answer as the first.
+//! Account changes that users make themselves: revoking a device and changing the password. Only
+//! the current session of one of the user's devices may request them. A repeated command gets the
+//! same answer as the first.
 
 use super::changes::Changes;
 use super::command::{RemoveDevice, SessionRef, SetPassword};
@@ -11,7 +12,7 @@ use super::state::State;
 impl State {
     pub(super) fn remove_device(&mut self, changes: &mut Changes, remove: &RemoveDevice) {
         let RemoveDevice { user, device, by, change } = *remove;
-        if self.is_over(by) {
+        if self.is_superseded(by) {
             return;
         }
         // Only administrators revoke hooks.
@@ -24,19 +25,19 @@ impl State {
             Ok(()) if owner != Some(user) => Err(Refusal::NoSuchDevice),
             result => result,
         };
-        changed(changes, by, change, result);
+        emit_change_result(changes, by, change, result);
         if result.is_ok() {
             self.revoke(changes, device);
         }
     }
 
     pub(super) fn set_password(&mut self, changes: &mut Changes, set: &SetPassword) {
-        if self.is_over(set.by) {
+        if self.is_superseded(set.by) {
             return;
         }
         let result = self.try_set_password(changes, set);
-        changed(changes, set.by, set.change, result.map(drop));
-        // A repeat keeps the devices that were added since the first time.
+        emit_change_result(changes, set.by, set.change, result.map(drop));
+        // A repeated command must not revoke devices that were added since it was first applied.
         if result == Ok(true) && !set.keep_devices {
             let owned = self.devices_of(set.user).filter(|known| known.row.hook().is_none());
             let owned: Vec<_> = owned.map(|known| known.row.id).collect();
@@ -67,8 +68,8 @@ impl State {
         Ok(true)
     }
 
-    /// True if a later login of the device has replaced the session. Nobody waits for its answers.
-    pub(super) fn is_over(&self, by: SessionRef) -> bool {
+    /// True if a later login of the device has replaced the session. Its commands get no answer.
+    pub(super) fn is_superseded(&self, by: SessionRef) -> bool {
         let known = self.devices.get(&by.device);
         known.is_some_and(|known| !known.row.revoked && known.row.epoch != by.epoch)
     }
@@ -101,7 +102,7 @@ impl State {
     }
 }
 
-pub(super) fn changed(
+pub(super) fn emit_change_result(
     changes: &mut Changes,
     by: SessionRef,
     change: ChangeId,

@@ -65,7 +65,7 @@ pub enum Command {
         /// The later generation.
         generation: u64,
     },
-    /// Adds a user of another cluster, as named by that cluster.
+    /// Adds a user of another cluster, with the ID and name that it reported.
     AddRemoteUser(AddRemoteUser),
     /// Imports exports of another cluster.
     Import(Import),
@@ -76,8 +76,8 @@ pub enum Command {
         /// See [`super::link::Link::features`].
         features: u64,
     },
-    /// Raises the format of the replicated state. Proposed once all members know the format. A
-    /// server that does not must stop at this command.
+    /// Raises the format of the replicated state. Proposed once all members support the format. A
+    /// server that does not support it must stop at this command.
     SetFormat(u32),
     ChangeRoom(ChangeRoom),
     /// Retention and quotas.
@@ -108,8 +108,8 @@ pub struct Register {
     pub device_key: Bytes,
     /// The ID of this login.
     pub session: LoginId,
-    /// BLAKE3 hash of an invitation's code, if given. The registration uses the invitation up if
-    /// invitations are required.
+    /// BLAKE3 hash of an invitation's code, if given. If invitations are required, the registration
+    /// consumes it.
     pub invite: Option<[u8; 32]>,
 }
 
@@ -188,7 +188,7 @@ pub enum Requester {
         /// The requesting session, which must belong to this user.
         by: SessionRef,
     },
-    /// An administrator, who may do everything.
+    /// An administrator. Roles in the room do not restrict them.
     Operator,
 }
 
@@ -222,7 +222,8 @@ pub enum RoomAction {
     SetRole { user: UserId, role: RoomRole },
     /// Sets the requester's notification level.
     SetNotify(Notify),
-    /// Leaves the room or removes a user, with a reason in the note. It has the limits of a topic.
+    /// Leaves the room or removes a user, with a reason in the note. The reason has the same limits
+    /// as a topic.
     Remove { user: UserId, reason: String },
     /// Lets a member write although the room is moderated.
     SetVoice { user: UserId, on: bool },
@@ -248,8 +249,8 @@ pub enum RoomSetting {
     Topic(String),
     Private(bool),
     Moderated(bool),
-    /// Whether new members see the messages from before they joined. Only later messages are
-    /// shared then.
+    /// Whether new members see the messages from before they joined. Turning it on shares only the
+    /// messages that are posted afterwards.
     SharedHistory(bool),
     /// Only administrators may set this.
     Default(bool),
@@ -274,7 +275,7 @@ pub struct Send {
     /// The epoch of the session's login. Entries from versions without epochs have 0 and are
     /// accepted.
     pub epoch: u64,
-    /// The group in which the numbers count.
+    /// The Raft group to which the send numbers belong.
     pub group: Group,
     /// Number of the first body, from 1.
     pub first_number: u64,
@@ -309,7 +310,7 @@ pub struct TrustCluster {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddRemoteUser {
-    /// The cluster that named the user.
+    /// The cluster that reported the user.
     pub cluster: ClusterId,
     pub user: UserId,
     /// The user's name there.
@@ -320,7 +321,7 @@ pub struct AddRemoteUser {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Import {
     pub cluster: ClusterId,
-    /// The other cluster's generation, in which the positions count.
+    /// The other cluster's generation, to which the positions belong.
     pub generation: u64,
     /// Position of the first item.
     pub first: u64,
@@ -348,18 +349,18 @@ pub enum AccountCommand {
     AddBot {
         /// Already folded to lower case.
         name: String,
-        /// The number of the last user when this was proposed. No effect if there is a later one.
+        /// The highest user number when this was proposed. No effect if a user was added since.
         after: u64,
     },
     ChangeUser(ChangeUser),
     Erase(Erase),
-    /// Uses up the invitation whose code has this hash.
+    /// Marks the invitation whose code has this hash as used.
     RevokeInvitation([u8; 32]),
     AddToken(AddToken),
     HookPost(HookPost),
     /// Moves [`super::write::Device::replayed`] of these devices forward.
     Replayed(Vec<(DeviceId, u64)>),
-    /// Moves the time up to which a member has read forward.
+    /// Advances the time up to which a member has read.
     ReadTime {
         user: UserId,
         conversation: ConversationId,
@@ -405,7 +406,8 @@ pub struct Erase {
     pub version: u64,
     /// Identifies this request in its result.
     pub change: ChangeId,
-    /// Sends the deletions: a new ID, or [`super::state::State::eraser_of`] the user.
+    /// The device that sends the deletions: a new ID, or the one from
+    /// [`super::state::State::eraser_of`].
     pub device: DeviceId,
     pub conversation: ConversationId,
     pub messages: Vec<MessageId>,
@@ -414,7 +416,7 @@ pub struct Erase {
 /// Adds a device without a key, which logs in or posts with this token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddToken {
-    /// Users may add tokens for themselves, but no hooks.
+    /// Users may add tokens for themselves, but not hooks.
     pub by: Requester,
     /// Identifies a user's request in its result.
     pub change: ChangeId,
@@ -442,7 +444,7 @@ pub struct HookPost {
     pub subject: u64,
     /// Hash of the post's content.
     pub key: u64,
-    /// How long later posts can be repeats of this one.
+    /// How long later posts with the same subject and key are dropped as duplicates.
     pub window_ms: u64,
     pub bodies: Vec<Body>,
 }

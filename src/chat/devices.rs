@@ -26,7 +26,7 @@ struct DeviceRequest<'a> {
 impl State {
     pub(super) fn register(&mut self, changes: &mut Changes, at_ms: u64, r: &Register) {
         let result = self.try_register(changes, at_ms, r);
-        self.answer(changes, r.device, r.session, result);
+        self.emit_login_result(changes, r.device, r.session, result);
     }
 
     pub(super) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
@@ -42,7 +42,7 @@ impl State {
                 self.put_device(changes, at_ms, &wanted)
             }
         };
-        self.answer(changes, add.device, add.session, result);
+        self.emit_login_result(changes, add.device, add.session, result);
     }
 
     pub(super) fn attach(&mut self, changes: &mut Changes, at_ms: u64, attach: &Attach) {
@@ -64,7 +64,7 @@ impl State {
                 result
             }
         };
-        self.answer(changes, attach.device, attach.session, result);
+        self.emit_login_result(changes, attach.device, attach.session, result);
     }
 
     fn try_register(
@@ -135,8 +135,9 @@ impl State {
         Ok(())
     }
 
-    /// Emits the result of a login. A repeat that a later login has overtaken gets none.
-    fn answer(
+    /// Emits the result of a login. Emits nothing for a repeated login that a later one has
+    /// replaced.
+    fn emit_login_result(
         &self,
         changes: &mut Changes,
         device: DeviceId,
@@ -159,7 +160,7 @@ impl State {
 }
 
 /// Makes this login the device's current one, unless another login was applied since it was
-/// proposed. A login without an ID, from versions that had none, fences nothing.
+/// proposed. Logins from versions without login IDs do not fence the previous session.
 fn log_in(
     row: &mut write::Device,
     at_ms: u64,

@@ -9,7 +9,7 @@ use super::state::{EDITS_FORMAT, State};
 use super::write::RoomRole;
 use crate::limits;
 
-/// Where a body comes from.
+/// The sender of a body.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
     pub user: UserId,
@@ -59,8 +59,8 @@ impl State {
     /// Whether all other clusters in a conversation support edits.
     pub(super) fn has_edits_everywhere(&self, id: ConversationId) -> bool {
         let has_edits = |link: &Link| link.features & KNOWS_EDITS != 0;
-        if let Some(away) = self.remote_member(id) {
-            return self.link_of(away).is_some_and(has_edits);
+        if let Some(remote) = self.remote_member(id) {
+            return self.link_of(remote).is_some_and(has_edits);
         }
         let Some(room) = self.rooms.get(&id) else { return true };
         let owner = room.row.original.map(|original| original.link);
@@ -76,8 +76,8 @@ impl State {
         home.is_none_or(|home| shared.iter().all(|number| *number == home))
     }
 
-    /// The user whose device has sent this message; `None` if no device has. `from` is the latest
-    /// message of its own device.
+    /// The user whose device has sent this message; `None` if no device has. `from` is the message
+    /// being checked: of its device's messages, only earlier ones count as sent.
     fn author(&self, from: Origin, message: MessageId) -> Option<UserId> {
         let known = self.devices.get(&message.device)?;
         let last = if message.device == from.device {
@@ -89,8 +89,8 @@ impl State {
         is_sent.then_some(known.row.user)
     }
 
-    /// A body from a user of another cluster. If they may not change the other message in this way,
-    /// the change has no effect, but still takes up a seq.
+    /// The body to store for a message from a user of another cluster. A change that they may not
+    /// make becomes a tombstone, so it has no effect but still occupies a seq.
     pub(super) fn imported_body(&self, sender: UserId, body: &Body) -> Body {
         let is_own = |message: MessageId| self.owner(message.device) == Some(sender);
         let is_allowed = match body.kind {

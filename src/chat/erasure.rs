@@ -1,5 +1,5 @@
-//! Deletes the messages of a user who is about to be deleted. The state does not know messages, so
-//! a server finds them in the history. Apply writes ordinary deletions in the user's name, which
+//! Deletes the messages of a user who is about to be deleted. The state holds no messages, so a
+//! server looks them up in the history. Apply writes ordinary deletions in the user's name, which
 //! reach stores, clients and linked clusters like any other.
 
 use super::changes::Changes;
@@ -12,7 +12,7 @@ use super::write::{Device, UserStatus};
 use std::collections::BTreeSet;
 
 impl State {
-    /// The conversations and rooms in which a user may have written, also by a hook.
+    /// The conversations and rooms in which a user may have written, including through a hook.
     #[must_use]
     pub fn ever_in(&self, user: UserId) -> BTreeSet<ConversationId> {
         let direct = self.conversations_of(user).map(|direct| direct.row.id);
@@ -21,8 +21,9 @@ impl State {
         direct.chain(rooms.map(|room| room.row.id)).chain(hooks).collect()
     }
 
-    /// The device that has sent a user's earlier [`Erase`] commands: revoked, and never logged in.
-    /// One of the user's own would lose its count of send numbers.
+    /// The device that sent a user's earlier [`Erase`] commands: it is revoked and has never logged
+    /// in. The user's own devices are not used, because their clients would not know of the send
+    /// numbers that the deletions consume.
     #[must_use]
     pub fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
         let mut rows = self.devices_of(user).map(|known| &known.row);
@@ -35,7 +36,7 @@ impl State {
             return Err(Refusal::NoEditsThere);
         }
         match self.room(id) {
-            // The room's own cluster decides, as for any deletion by a member.
+            // The cluster that owns the room decides, as for any deletion by a member.
             Some(_) if self.is_copy(id) => match self.may_post(user, id) {
                 Err(Refusal::NotAllowed) => Ok(()),
                 result => result,
@@ -45,7 +46,7 @@ impl State {
         }
     }
 
-    /// The result of a command as far as the state shows it; `None` while it can still be applied.
+    /// The command's result, derived from the state; `None` while it can still be applied.
     #[must_use]
     pub fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
         let known = self.device(erase.device).filter(|known| known.row.user == erase.user);
@@ -74,7 +75,7 @@ impl State {
             return;
         }
         if self.device(erase.device).is_none() {
-            let row = Device::elsewhere(erase.device, erase.user, self.meta.last_at_ms);
+            let row = Device::without_login(erase.device, erase.user, self.meta.last_at_ms);
             self.insert_device(changes, Device { seen_at_ms: 0, ..row });
         }
         let known = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));

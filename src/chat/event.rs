@@ -16,7 +16,7 @@ pub enum Event {
         user: UserId,
         /// The login's ID, by which a session recognizes its own login.
         session: LoginId,
-        /// Sessions of the device with a smaller epoch are over.
+        /// Sessions of the device with a smaller epoch must end.
         epoch: u64,
     },
     /// A registration or login was refused.
@@ -42,7 +42,7 @@ pub enum Event {
     /// The outcome of consecutive messages of a device.
     Outcome {
         device: DeviceId,
-        /// The group in which the numbers count.
+        /// The Raft group to which the send numbers belong.
         group: Group,
         first_number: u64,
         count: u64,
@@ -51,24 +51,24 @@ pub enum Event {
     /// A device resent these numbers, which already have an outcome.
     Repeated {
         device: DeviceId,
-        /// The group in which the numbers count.
+        /// The Raft group to which the send numbers belong.
         group: Group,
         first_number: u64,
         count: u64,
     },
     /// Messages that were accepted for a room of another cluster were refused there.
     Unplaced { device: DeviceId, first_number: u64, count: u64, refusal: Refusal },
-    /// The device must resend from `next`: the numbers before are missing, or it has to confirm
-    /// refusals first.
+    /// The device must resend from `next`: it has skipped numbers, or it has to confirm refusals
+    /// first.
     Expected {
         device: DeviceId,
-        /// The group in which the numbers count.
+        /// The Raft group to which the send numbers belong.
         group: Group,
         next: u64,
     },
     /// A conversation was created.
     Opened { conversation: ConversationId },
-    /// A room was created or changed: its members must be told the new settings.
+    /// A room was created or changed: its members need the new settings.
     RoomChanged { room: ConversationId },
     /// A user's role or notification level in a room changed. Goes to that user, and in small rooms
     /// to all members.
@@ -81,7 +81,7 @@ pub enum Event {
     },
     /// Another cluster's row changed, or there are new exports to it.
     Linked { number: LinkNumber },
-    /// The time up to which a user has read moved. Only that user is told.
+    /// A user's read time has advanced. Goes only to that user.
     ReadTime { conversation: ConversationId, user: UserId, at_ms: u64 },
     /// A member's delivered or read marker moved.
     Marked {

@@ -1,5 +1,5 @@
-//! Exports to other clusters: messages to their users, how far local users have read theirs, and
-//! news of shared rooms. Each export has a position and a hash over all exports up to it.
+//! Exports to other clusters: messages to their users, local users' read markers, and updates of
+//! shared rooms. Each export has a position and a hash over all exports up to it.
 
 use super::changes::Changes;
 use super::ids::{ConversationId, DeviceId, UserId};
@@ -12,9 +12,9 @@ impl State {
     /// Records new messages in a conversation with a user of another cluster as unread, and exports
     /// them if the sender is local.
     pub(super) fn export_run(&mut self, changes: &mut Changes, run: &Run) {
-        let Some(away) = self.remote_member(run.conversation) else { return };
-        self.note_run(run);
-        if run.sender == away {
+        let Some(remote) = self.remote_member(run.conversation) else { return };
+        self.record_unread_run(run);
+        if run.sender == remote {
             return;
         }
         let name = self.users.get(&run.sender).map_or_else(String::new, |u| u.name.to_string());
@@ -24,8 +24,8 @@ impl State {
             let (name, bodies) = (name.clone(), bodies.to_vec());
             let count = bodies.len() as u64;
             let messages =
-                Messages { sender, name, to: away, origin, device, first_number, at_ms, bodies };
-            self.export(changes, away, Export::Messages(messages));
+                Messages { sender, name, to: remote, origin, device, first_number, at_ms, bodies };
+            self.export(changes, remote, Export::Messages(messages));
             first_number += count;
         }
     }
@@ -39,21 +39,21 @@ impl State {
         reader: UserId,
         before: (u64, u64),
     ) {
-        let Some(away) = self.remote_member(conversation) else { return };
+        let Some(remote) = self.remote_member(conversation) else { return };
         let Some(room) = self.conversations.get(&conversation) else { return };
         let after = room.marks.get(&reader).copied().unwrap_or_default();
-        if reader != away {
+        if reader != remote {
             let last = |upto: u64, from: u64| {
-                let theirs = room.row.trail.iter().filter(|s| self.owner(s.device) == Some(away));
+                let theirs = room.row.trail.iter().filter(|s| self.owner(s.device) == Some(remote));
                 theirs.filter_map(|s| last_in(s, upto, from)).next_back()
             };
             let (delivered, read) = (last(after.0, before.0), last(after.1, before.1));
             if delivered.is_some() || read.is_some() {
-                let marks = Marks { reader, writer: away, delivered, read };
-                self.export(changes, away, Export::Marks(marks));
+                let marks = Marks { reader, writer: remote, delivered, read };
+                self.export(changes, remote, Export::Marks(marks));
             }
         }
-        self.forget_stretches(changes, conversation, reader, after.1);
+        self.forget_read_runs(changes, conversation, reader, after.1);
     }
 
     fn export(&mut self, changes: &mut Changes, to: UserId, export: Export) {
@@ -68,8 +68,8 @@ impl State {
         link.exported.position = before.position.saturating_add(1);
         link.exported.hash = chain_hash(&before.hash, &export);
         changes.link(number);
-        let told = changes.exports.entry(number);
-        told.or_insert_with(|| (before, Vec::new())).1.push(export);
+        let pending = changes.exports.entry(number);
+        pending.or_insert_with(|| (before, Vec::new())).1.push(export);
     }
 
     /// The member of a direct conversation who belongs to another cluster, if any.
@@ -82,7 +82,7 @@ impl State {
         self.devices.get(&device).map(|known| known.row.user)
     }
 
-    fn note_run(&mut self, run: &Run) {
+    fn record_unread_run(&mut self, run: &Run) {
         let Some(room) = self.conversations.get_mut(&run.conversation) else { return };
         let (count, trail) = (run.count(), &mut room.row.trail);
         if let Some(last) = trail.last_mut()
@@ -98,8 +98,8 @@ impl State {
         self.shorten_trail(run.conversation, run.sender);
     }
 
-    /// Removes the sender's oldest stretch if they hold more than half of the trail. Each member
-    /// has one half, so that one who writes much does not displace the other's last messages.
+    /// Removes the sender's oldest unread run if their runs exceed half of [`limits::UNSEEN_RUNS`].
+    /// Each member has one half, so that a busy sender does not displace the other's last messages.
     /// Removed messages count as read once a later one does.
     fn shorten_trail(&mut self, conversation: ConversationId, sender: UserId) {
         let Some(room) = self.conversations.get(&conversation) else { return };
@@ -111,8 +111,8 @@ impl State {
         }
     }
 
-    /// Removes the messages that `reader` has read: no marker will refer to them again.
-    fn forget_stretches(
+    /// Removes the runs that `reader` has read from the trail: no marker will refer to them again.
+    fn forget_read_runs(
         &mut self,
         changes: &mut Changes,
         conversation: ConversationId,
@@ -132,11 +132,11 @@ impl State {
     }
 }
 
-/// The last message of a stretch up to seq `upto`, if its seq is greater than `from`.
-fn last_in(stretch: &UnseenRun, upto: u64, from: u64) -> Option<(DeviceId, u64)> {
-    let seq = stretch.last_seq().min(upto);
-    let there = seq >= stretch.first_seq && seq > from;
-    there.then(|| (stretch.device, stretch.first_number + (seq - stretch.first_seq)))
+/// The last message of a run up to seq `upto`, if its seq is greater than `from`.
+fn last_in(unread: &UnseenRun, upto: u64, from: u64) -> Option<(DeviceId, u64)> {
+    let seq = unread.last_seq().min(upto);
+    let there = seq >= unread.first_seq && seq > from;
+    there.then(|| (unread.device, unread.first_number + (seq - unread.first_seq)))
 }
 
 /// Splits a run into runs that fit into one export each.

@@ -10,9 +10,10 @@ use super::sends::fits;
 use super::state::State;
 use super::write::{Device, RecentPost, RoomRole};
 
-/// Most posts that a hook remembers. Its row is written with each post, so this bounds that cost.
+/// Maximum number of posts that a hook remembers. Its row is written with each post, so this bounds
+/// that cost.
 pub(super) const RECENT_POSTS: usize = 512;
-/// A post is remembered at least this long: longer than a server submits its command again.
+/// A post is remembered at least this long, which is longer than a server keeps resubmitting it.
 const REMEMBER_MS: u64 = 60_000;
 
 impl State {
@@ -33,7 +34,8 @@ impl State {
         self.may_hook(row.user, room).map(|()| room)
     }
 
-    /// A hook's bot need not be a member, so it reads nothing and never inherits the room.
+    /// Checks whether a bot's hook may post in a room. The bot need not be a member, so it reads
+    /// nothing and never inherits the room.
     pub(super) fn may_hook(&self, bot: UserId, id: ConversationId) -> Result<(), Refusal> {
         match self.room(id).filter(|room| room.row.name.is_some()) {
             None => Err(Refusal::NoSuchConversation),
@@ -44,8 +46,8 @@ impl State {
         }
     }
 
-    /// The result of a post as far as the state shows it; `None` while it can still be applied. A
-    /// post that was dropped as a repeat has succeeded.
+    /// The post's result, derived from the state; `None` while it can still be applied. A post that
+    /// was dropped as a repeat has succeeded.
     #[must_use]
     pub fn hook_outcome(&self, post: &HookPost) -> Option<Result<(), Refusal>> {
         let token = self.device(post.device).and_then(|known| known.row.token.as_ref());
@@ -79,7 +81,7 @@ fn remember(posts: &mut Vec<RecentPost>, post: &HookPost, at_ms: u64) -> bool {
     let HookPost { id, subject, key, window_ms, .. } = *post;
     let last = posts.iter().rfind(|recent| recent.subject == subject);
     let repeated = last.filter(|last| last.key == key && at_ms < last.until_ms).copied();
-    // Repeats do not extend the window, or a reminder every minute would never show.
+    // Repeats do not extend the window, or a reminder every minute would never be posted.
     let until_ms = repeated.map_or(at_ms.saturating_add(window_ms), |last| last.until_ms);
     for earlier in posts.iter_mut().filter(|recent| recent.subject == subject) {
         earlier.until_ms = 0;

@@ -42,14 +42,15 @@ impl ConversationId {
         Self(((group as u64) << 48) | (counter & 0x0000_ffff_ffff_ffff))
     }
 
-    /// A placeholder for the exports to another cluster, because the store finds the writes of an
-    /// entry by conversation. No group creates a conversation with this ID.
+    /// The pseudo-conversation under which exports to another cluster are indexed, because the
+    /// store indexes an entry's writes by conversation. No group creates a conversation with this
+    /// ID.
     #[must_use]
     pub const fn of_link(number: u64) -> Self {
         Self::new(Group::MAX, number)
     }
 
-    /// The number of the other cluster, if this ID is such a placeholder.
+    /// The number of the other cluster, if this ID comes from [`Self::of_link`].
     #[must_use]
     pub const fn link(self) -> Option<u64> {
         if self.group() == Group::MAX { Some(self.0 & 0x0000_ffff_ffff_ffff) } else { None }
@@ -68,7 +69,7 @@ pub struct MessageId {
     /// The cluster that committed it first.
     pub origin: ClusterId,
     pub device: DeviceId,
-    /// The group in which `number` counts.
+    /// The Raft group to which `number` belongs.
     pub group: Group,
     /// The device's send number in that group, from 1.
     pub number: u64,

@@ -1,6 +1,7 @@
 //! Imports the exports of other clusters. A cluster may act only for its own users, its exports are
-//! taken in order, and each message counts once. An export that breaks a rule is rejected and
-//! counted, and the import continues. A changed export history stops the link to that cluster only.
+//! applied in order, and each message is imported once. An export that breaks a rule is rejected
+//! and counted, and the import continues. A changed export history stops the link to that cluster
+//! only.
 
 use super::changes::Changes;
 use super::command::{AddRemoteUser, Advance, Import};
@@ -24,19 +25,19 @@ pub(super) const LAST_NUMBER: u64 = 1 << 62;
 pub(super) struct Rejected;
 
 impl State {
-    /// Adds a user of another cluster, as named by that cluster.
+    /// Adds a user of another cluster, with the ID and name that it reported.
     pub(super) fn add_remote_user(
         &mut self,
         changes: &mut Changes,
         at_ms: u64,
-        meet: &AddRemoteUser,
+        remote: &AddRemoteUser,
     ) {
-        let Some(link) = self.link(meet.cluster).filter(|link| link.is_open()) else { return };
-        if !link.owns(meet.user) {
+        let Some(link) = self.link(remote.cluster).filter(|link| link.is_open()) else { return };
+        if !link.owns(remote.user) {
             return;
         }
         let number = link.number;
-        if self.add_user(changes, number, at_ms, meet.user, &meet.name).is_ok() {
+        if self.add_user(changes, number, at_ms, remote.user, &remote.name).is_ok() {
             changes.link(number);
         }
     }
@@ -199,7 +200,7 @@ impl State {
             }
             RoomNews::Renamed { user, name } => self.import_user(changes, number, *user, name),
             RoomNews::Moved { user, name, joins, change } => {
-                if !self.is_of(number, *user) {
+                if !self.link_owns_user(number, *user) {
                     return Err(Rejected);
                 }
                 self.add_user(changes, number, at_ms, *user, name)?;
@@ -210,7 +211,7 @@ impl State {
     }
 
     /// Whether another cluster may act for this user.
-    pub(super) fn is_of(&self, number: LinkNumber, user: UserId) -> bool {
+    pub(super) fn link_owns_user(&self, number: LinkNumber, user: UserId) -> bool {
         self.links.get(&number).is_some_and(|link| link.owns(user)) && !self.is_local(user)
     }
 
@@ -229,7 +230,8 @@ impl State {
             Some(known) if known.name == name || !self.exists(id) => return Ok(()),
             known => known.map(|known| known.registered_at_ms),
         };
-        let is_rename = since_ms.is_some() || self.away.contains_key(&(id.cluster, name.clone()));
+        let is_rename =
+            since_ms.is_some() || self.remote_names.contains_key(&(id.cluster, name.clone()));
         if id.number == 0 || (is_rename && self.meta.format < ADMIN_FORMAT) {
             return Err(Rejected);
         }
@@ -251,7 +253,7 @@ impl State {
     ) -> Result<&mut Device, Rejected> {
         if !self.devices.contains_key(&id) {
             self.count_row(number)?;
-            self.insert_device(changes, write::Device::elsewhere(id, user, at_ms));
+            self.insert_device(changes, write::Device::without_login(id, user, at_ms));
         }
         self.devices.get_mut(&id).filter(|known| known.row.user == user).ok_or(Rejected)
     }

@@ -1,5 +1,5 @@
 //! Who may register: anyone, anyone with an invitation, or no one. An invitation is checked and
-//! used up in the same step as the registration, so that it admits only one user.
+//! consumed in the same step as the registration, so that it admits only one user.
 
 use super::command::Register;
 use super::refusal::Refusal;
@@ -22,7 +22,7 @@ impl State {
         }
     }
 
-    /// Checks whether a new user may register, and uses up the invitation. The caller has already
+    /// Checks whether a new user may register, and consumes the invitation. The caller has already
     /// ruled out a repeated registration.
     pub(super) fn admit(&mut self, r: &Register) -> Result<(), Refusal> {
         self.may_register(r.invite)?;
@@ -37,8 +37,8 @@ impl State {
         if let Some(used) = all.iter_mut().find(|other| Some(other.code_hash) == code) {
             used.used = true;
         }
-        // Keep as many used invitations as may be open. Beyond that, remove the one that expires
-        // first.
+        // Keep at most `limits::INVITATIONS` used invitations. Beyond that, remove the one that
+        // expires first.
         let mut used: Vec<u64> =
             all.iter().filter(|other| other.used).map(|other| other.expires_at_ms).collect();
         if used.len() > limits::INVITATIONS {

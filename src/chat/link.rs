@@ -11,7 +11,7 @@ use super::write::RoomRole;
 /// The local number of another cluster, from 1. A cluster that was ever trusted keeps its number.
 pub type LinkNumber = u64;
 
-/// A hash of all exports up to a position, see [`chain`]; all zero before the first.
+/// A hash of all exports up to a position, see [`chain_hash`]; all zero before the first.
 pub type ChainHash = [u8; 32];
 
 /// Feature bit: the cluster supports shared rooms.
@@ -36,7 +36,7 @@ pub struct Link {
     pub alias: String,
     /// SHA-256 of its certificate authority's key.
     pub key: [u8; 32],
-    /// `host:port` for clients of its server that answered last.
+    /// Client address (`host:port`) of the cluster's server that answered last.
     pub address: String,
     /// Log time of that answer, in milliseconds of UNIX time.
     pub heard_ms: u64,
@@ -89,7 +89,7 @@ pub enum Stop {
 /// Import progress from another cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Imported {
-    /// The other cluster's generation, in which positions count; 0 before the first import.
+    /// The other cluster's generation, to which the positions belong; 0 before the first import.
     pub generation: u64,
     /// Position of the last imported export, from 1; 0 before the first.
     pub position: u64,
@@ -113,16 +113,16 @@ pub enum Export {
     Messages(Messages),
     /// How far a user of the exporting cluster has read.
     Marks(Marks),
-    /// News of a room that the clusters share.
+    /// An update of a room that the clusters share.
     Room(RoomExport),
     /// Messages of which some were deleted after they had been exported.
     Deleted {
         /// With tombstones in place of the deleted ones.
         messages: Messages,
-        /// Chain hash up to this export, as it was before.
+        /// Chain hash up to this export, from before the deletion.
         hash: ChainHash,
     },
-    /// The same for messages in a room.
+    /// Like [`Export::Deleted`], for messages in a room.
     DeletedInRoom { room: RoomExport, hash: ChainHash },
 }
 
@@ -176,7 +176,7 @@ impl RoomExport {
         }
     }
 
-    /// The same, to remove the content of deleted messages.
+    /// Like [`Self::run`], for removing the content of deleted messages.
     pub const fn run_mut(&mut self) -> Option<&mut Run> {
         match &mut self.news {
             RoomNews::Posted { run, .. } | RoomNews::Written(run) => Some(run),
@@ -187,7 +187,7 @@ impl RoomExport {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoomNews {
-    /// From the owner: the room's settings. The first ones create the copy.
+    /// From the owner: the room's settings. The first such export creates the copy.
     Settings(SharedSettings),
     /// From the owner: messages and notes that were appended to the room.
     Posted {
@@ -214,7 +214,8 @@ pub enum RoomNews {
         joins: bool,
         change: ChangeId,
     },
-    /// For all rooms and conversations at once: a user of the exporting cluster has another name.
+    /// A user of the exporting cluster was renamed or deleted. Applies to all rooms and
+    /// conversations.
     Renamed {
         user: UserId,
         /// Empty if the user was deleted.
@@ -335,11 +336,11 @@ impl Link {
 /// before (32) ‖ kind (1) ‖ fields, in the order of the struct; numbers as u64, big-endian;
 /// a user as cluster (16) ‖ number; a text and a list with its length before it;
 /// a body as kind ‖ length ‖ data ‖ 0, or 1 ‖ origin (16) ‖ device (16) ‖ group ‖ number;
-/// a message's place as 0, or 1 ‖ device (16) ‖ number; a yes or no as 1 or 0;
-/// news of a room with their kind (1) first; a role as its word, a refusal as its code
+/// a marker's message as 0, or 1 ‖ device (16) ‖ number; a boolean as 1 or 0;
+/// a room update with its kind (1) first; a role as its word, a refusal as its code
 /// ```
 ///
-/// Deleted messages keep the hash that they had, so that the chain stays the same.
+/// An export with deleted messages keeps its original hash, so that the chain stays valid.
 #[must_use]
 pub fn chain_hash(before: &ChainHash, export: &Export) -> ChainHash {
     let mut hash = Hasher(blake3::Hasher::new_derive_key("rustchat 2026 chain of exports v1"));

@@ -17,21 +17,22 @@ impl State {
         &mut self,
         changes: &mut Changes,
         at_ms: u64,
-        hear: &ObserveCluster,
+        observed: &ObserveCluster,
     ) {
-        if self.meta.cluster == ClusterId::default() || self.is_here(hear.cluster) {
+        if self.meta.cluster == ClusterId::default() || self.is_own_cluster(observed.cluster) {
             return;
         }
-        let Some(link) = self.link_or_free(hear.cluster) else { return };
+        let Some(link) = self.link_or_free(observed.cluster) else { return };
         if link.is_free() {
             let number = link.number;
-            *link = Link { number, cluster: hear.cluster, key: hear.key, ..Link::default() };
-        } else if link.cluster != hear.cluster || link.key != hear.key {
+            *link =
+                Link { number, cluster: observed.cluster, key: observed.key, ..Link::default() };
+        } else if link.cluster != observed.cluster || link.key != observed.key {
             // A former ID is out of date, and discovery cannot change a cluster's key.
             return;
         }
-        link.name.clone_from(&hear.name);
-        link.address.clone_from(&hear.address);
+        link.name.clone_from(&observed.name);
+        link.address.clone_from(&observed.address);
         link.heard_ms = at_ms;
         let number = link.number;
         changes.link(number);
@@ -52,7 +53,7 @@ impl State {
     /// exports are imported from the first one again.
     pub(super) fn trust(&mut self, changes: &mut Changes, trusting: &TrustCluster) {
         let TrustCluster { cluster, key, alias } = trusting;
-        // Only by its present ID: a decision about a former one is out of date.
+        // Match only the current ID: a decision about a former one is out of date.
         let link = self.links().find(|link| link.cluster == *cluster && link.key == *key);
         let Some(number) = link.map(|link| link.number) else { return };
         let known = |l: &&Link| l.number != number && l.key == *key && l.trust != Trust::Seen;
@@ -156,7 +157,7 @@ impl State {
     }
 
     /// True for this cluster's present and former IDs, and for the zero ID that it has at first.
-    pub(super) fn is_here(&self, cluster: ClusterId) -> bool {
+    pub(super) fn is_own_cluster(&self, cluster: ClusterId) -> bool {
         let own = [self.meta.cluster, ClusterId::default()];
         own.contains(&cluster) || self.meta.former.contains(&cluster)
     }
@@ -164,7 +165,7 @@ impl State {
     /// True for a user that this cluster registered.
     #[must_use]
     pub fn is_local(&self, user: UserId) -> bool {
-        self.is_here(user.cluster)
+        self.is_own_cluster(user.cluster)
     }
 
     /// The other cluster that registered this user, if known.
@@ -193,7 +194,7 @@ impl State {
         self.links.values().filter(|link| !link.is_free())
     }
 
-    /// True for the ID that stands for all users of another cluster: it has the number 0.
+    /// True for the wildcard ID (user number 0) that means all users of another cluster.
     #[must_use]
     pub fn is_everybody(&self, user: UserId) -> bool {
         user.number == 0 && self.link_of(user).is_some()
@@ -222,7 +223,7 @@ impl State {
         };
         let link = self.link_by_alias(cluster)?;
         let ids = std::iter::once(&link.cluster).chain(&link.former);
-        ids.filter_map(|id| self.away.get(&(*id, name.clone()))).next().copied()
+        ids.filter_map(|id| self.remote_names.get(&(*id, name.clone()))).next().copied()
     }
 
     fn link_mut(&mut self, cluster: ClusterId) -> Option<&mut Link> {

@@ -14,9 +14,9 @@ const READ_TIMES: usize = 256;
 pub struct Markers {
     pub delivered: u64,
     pub read: u64,
-    /// Seq of the last message, beyond which no marker can be.
+    /// Seq of the last message: the upper bound of both markers.
     pub last: u64,
-    /// The other members are told of them.
+    /// Whether the other members see these markers.
     pub is_shared: bool,
 }
 
@@ -35,8 +35,8 @@ impl State {
         Some(Markers { delivered, read, last: direct.row.last_seq, is_shared: true })
     }
 
-    /// Up to when a user has read, if an IRC client has said so lately. The read marker may be
-    /// further.
+    /// The time up to which a user has read, if an IRC client has reported it recently. The read
+    /// marker may be further ahead.
     #[must_use]
     pub fn read_time(&self, user: UserId, id: ConversationId) -> Option<u64> {
         let times = &self.user(user)?.account.read_times;

@@ -45,10 +45,10 @@ impl State {
             return Ok(());
         }
         if !self.is_local(user) {
-            return self.set_role_elsewhere(changes, author, id, (user, role));
+            return self.set_remote_role(changes, author, id, (user, role));
         }
         if before == RoomRole::Owner && role.is_present() && !self.has_heir(room, user) {
-            // Nobody else could own the room.
+            // The owner cannot step down: no other member could own the room.
             return Err(Refusal::NotAllowed);
         }
         let note = note(self.name_of(user), of_self, before, role);
@@ -62,7 +62,7 @@ impl State {
             self.add_note_body(changes, author, id, note.body_with(reason));
         }
         if before.is_present() || role.is_present() {
-            self.find_successor(changes, author, id, user);
+            self.ensure_owner(changes, author, id, user);
         }
         Ok(())
     }
@@ -90,7 +90,8 @@ impl State {
         Ok(())
     }
 
-    /// Remembers the last change of a user's role, so that a late copy has no effect.
+    /// Remembers the last change of a user's role, so that a delayed duplicate of the command has
+    /// no effect.
     pub(super) fn note_change(&mut self, id: ConversationId, user: UserId, change: ChangeId) {
         if let Some(member) = self.rooms.get_mut(&id).and_then(|room| room.member_mut(user)) {
             member.changes = [change, member.changes[0]];
@@ -105,14 +106,14 @@ impl State {
         room.role(user) == role && !link.is_some_and(has_guests)
     }
 
-    /// Whether somebody else in the room could own it. Users of other clusters cannot.
+    /// Whether another member could own the room. Users of other clusters cannot.
     #[must_use]
     pub fn has_heir(&self, room: &RoomState, user: UserId) -> bool {
         room.present().iter().any(|other| *other != user && self.is_local(*other))
     }
 
-    /// Whether this is a late copy of a change, or the user has left already: a private room is no
-    /// longer visible then.
+    /// Whether the change was already applied, or the user repeats their leave. Checked before the
+    /// room's visibility, because a private room is invisible to a user who has left.
     pub(super) fn is_repeated(
         &self,
         author: Author,
@@ -131,14 +132,15 @@ impl State {
     pub(super) fn join_default_rooms(&mut self, changes: &mut Changes, user: UserId) {
         let author = Author { user: Some(user), change: ChangeId::default() };
         for id in self.default_rooms.clone() {
-            // A full room is left out.
+            // Full rooms are skipped.
             if self.join(changes, id, user, RoomRole::Member, true).is_ok() {
                 self.add_note(changes, author, id, &Note::Joined);
             }
         }
     }
 
-    /// Adds a user. Somebody who joins an empty room by themselves becomes its owner.
+    /// Adds a member. A user who joins by themselves becomes the owner if the room has no local
+    /// members.
     pub(super) fn join(
         &mut self,
         changes: &mut Changes,
@@ -200,8 +202,8 @@ impl State {
         let concerns_user = before.max(row.role) > RoomRole::None;
         self.index_member(row);
         changes.room_members.insert((room, user));
-        // Somebody who is banned from a private room without ever having been there is not told
-        // that it exists.
+        // Banning a user who is neither a member nor invited must not reveal a private room to
+        // them.
         if concerns_user {
             changes.events.push(Event::RoleChanged { room, user });
         }
@@ -225,10 +227,10 @@ impl State {
         room.put(row);
     }
 
-    /// Gives the room a new owner if the last one has left. A room in which nobody ever wrote ends
-    /// with its last member, so that a mistyped name does not stay taken. `user` has just left or
-    /// got another role.
-    pub(super) fn find_successor(
+    /// Appoints a new owner if the last one has left. A room without messages ends when its last
+    /// member leaves, so that a mistyped name does not stay taken. `user` has just left or got
+    /// another role.
+    pub(super) fn ensure_owner(
         &mut self,
         changes: &mut Changes,
         author: Author,
@@ -276,8 +278,8 @@ impl RoomState {
     }
 }
 
-/// Whether somebody with the role `own` (`None` for an administrator) may change a role from
-/// `before` to `role`; `of_self` if it is their own.
+/// Checks whether a requester with the role `own` (`None` for an administrator) may change a role
+/// from `before` to `role`; `of_self` if it is their own.
 pub(super) fn check(
     room: &RoomState,
     own: Option<RoomRole>,
@@ -317,8 +319,8 @@ pub(super) fn check(
     may.then_some(()).ok_or(Refusal::NotAllowed)
 }
 
-/// The note about a user's new role. `None` if they have declined an invitation: they were never
-/// there.
+/// The note about a user's new role. `None` if they declined an invitation, since they never
+/// joined.
 pub(super) fn note(name: String, of_self: bool, before: RoomRole, role: RoomRole) -> Option<Note> {
     Some(match role {
         RoomRole::None if of_self && !before.is_present() => return None,

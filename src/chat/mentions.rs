@@ -5,17 +5,17 @@ use super::message::{Body, KIND_TEXT};
 use super::name::{FullName, UserName};
 use crate::limits;
 
-/// Everybody in the room.
+/// The name that mentions everybody in the room.
 const ALL: &str = "all";
 
 /// The mentions in a text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Mentions {
-    /// `@all`. It counts only from those who may use it.
+    /// The text contains `@all`. The caller checks whether the sender may use it.
     pub all: bool,
     /// Names that may be users of the writer's cluster, each once.
     pub names: Vec<UserName>,
-    /// Names with a cluster, each once. With `names` at most [`limits::ROOM_MENTIONS`].
+    /// Names with a cluster, each once. Together with `names`, at most [`limits::ROOM_MENTIONS`].
     full: Vec<FullName>,
 }
 
@@ -50,9 +50,10 @@ impl Mentions {
         found
     }
 
-    /// The mentioned names of users of the cluster that calls itself `cluster`, each once. Without
-    /// a cluster a name is that of a user of the writer's cluster. The aliases that the writer's
-    /// cluster gives to others are not known elsewhere, so only a cluster's own name counts.
+    /// The mentioned names of users of the cluster that calls itself `cluster`, each once. A name
+    /// without a cluster refers to the writer's cluster; `is_writers` says whether that is
+    /// `cluster`. The aliases that the writer's cluster gives to others are not known elsewhere, so
+    /// only a cluster's own name counts.
     pub(crate) fn names_in(
         &self,
         cluster: &str,
@@ -89,7 +90,7 @@ impl Mentions {
     }
 
     fn add_name(&mut self, name: &str) {
-        if self.has_place()
+        if self.has_capacity()
             && let Ok(name) = UserName::fold(name)
             && !self.names.contains(&name)
         {
@@ -98,7 +99,7 @@ impl Mentions {
     }
 
     fn add_full(&mut self, name: &str, cluster: &str) {
-        if self.has_place()
+        if self.has_capacity()
             && let Ok(full) = FullName::fold(&format!("{name}@{cluster}"))
             && !self.full.contains(&full)
         {
@@ -106,7 +107,7 @@ impl Mentions {
         }
     }
 
-    const fn has_place(&self) -> bool {
+    const fn has_capacity(&self) -> bool {
         self.names.len() + self.full.len() < limits::ROOM_MENTIONS
     }
 }

@@ -25,7 +25,7 @@ pub struct Body {
     pub kind: u32,
     /// At most `limits::BODY_BYTES`.
     pub data: Bytes,
-    /// The message that this one answers or changes.
+    /// The message that this one replies to or changes.
     pub refers_to: Option<MessageId>,
 }
 
@@ -35,7 +35,7 @@ impl Body {
         Self { kind: KIND_TEXT, data: Bytes::from(text.into()), refers_to: None }
     }
 
-    /// An answer to another message.
+    /// A reply to another message.
     #[must_use]
     pub fn reply(text: impl Into<String>, to: MessageId) -> Self {
         Self { refers_to: Some(to), ..Self::text(text) }
@@ -67,8 +67,8 @@ impl Body {
         kinds && self.refers_to.is_some()
     }
 
-    /// The tombstone of this body. That of a change still refers to its message, so that it does
-    /// not turn into a message itself.
+    /// The tombstone of this body. The tombstone of a change keeps `refers_to`, so that it is not
+    /// shown as a deleted message.
     #[must_use]
     pub fn deleted(&self) -> Self {
         let refers_to = self.refers_to.filter(|_| self.is_change());
@@ -87,8 +87,8 @@ impl Body {
         !is_deletion && !self.is_deleted()
     }
 
-    /// A change or a deleted message in words, for clients and output that know only texts. `None`
-    /// for any other body.
+    /// A change or a deleted message as plain text, for clients and output that support only texts.
+    /// `None` for any other body.
     #[must_use]
     pub fn in_words(&self) -> Option<String> {
         let text = || String::from_utf8_lossy(&self.data);
@@ -117,7 +117,7 @@ pub struct Run {
     /// The cluster that committed them first.
     pub origin: ClusterId,
     pub device: DeviceId,
-    /// The group in which the send numbers count.
+    /// The Raft group to which the send numbers belong.
     pub group: Group,
     /// Send number of the first body.
     pub first_number: u64,

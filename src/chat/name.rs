@@ -70,7 +70,7 @@ impl UserName {
         Ok(Self(text.to_owned()))
     }
 
-    /// Stands for a user who has no name, such as `deleted-7`.
+    /// The name shown for a user without one, such as `deleted-7`.
     pub(super) fn placeholder(status: UserStatus, number: u64) -> Self {
         Self(format!("{}-{number}", status.word()))
     }
@@ -162,8 +162,8 @@ impl FullName {
 /// Before the `@` and a cluster's alias: all users of that cluster.
 pub const EVERYBODY: &str = "*";
 
-/// Folds and validates the name of somebody who can be invited to a room: `bob`, `bob@east`, or
-/// `*@east` for everybody there.
+/// Folds and validates the name in an invitation to a room: `bob`, `bob@east`, or `*@east` for
+/// everybody there.
 pub fn fold_guest(text: &str) -> Result<String, NameError> {
     let text = text.trim();
     match text.split_once('@') {

@@ -17,7 +17,7 @@ pub enum Note {
     Banned(String),
     Unbanned(String),
     Role(String, RoomRole),
-    /// A user may write although the room is moderated, or no longer.
+    /// A user was given or lost voice: the right to write in a moderated room.
     Voice(String, bool),
     /// The new topic; empty if it was removed.
     Topic(String),

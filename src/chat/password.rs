@@ -8,7 +8,7 @@ use unicode_normalization::UnicodeNormalization;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The normalized form that is sent and hashed: composed characters (NFC), plain spaces, no byte
-/// order mark and no line end after it.
+/// order mark and no trailing line break.
 #[must_use]
 pub(crate) fn prepared(given: &str) -> String {
     let text = given.trim_start_matches(BYTE_ORDER_MARK).trim_end_matches(['\r', '\n']);

@@ -50,7 +50,7 @@ pub enum Refusal {
     NotAllowed,
     /// The user is banned from the room.
     Banned,
-    /// The room, or this cluster, has as many members or rooms as are allowed.
+    /// The room, or this cluster, has reached its limit of members or rooms.
     RoomFull,
     /// The topic is longer than `limits::TOPIC_BYTES` or has several lines.
     TopicInvalid,
@@ -58,26 +58,26 @@ pub enum Refusal {
     Archived,
     /// Somebody else changed the room at the same time.
     RoomChanged,
-    /// Only users of the cluster that owns the room may do or be this.
+    /// This action or role is only for users of the cluster that owns the room.
     LocalOnly,
     /// Rooms work once all servers are upgraded.
     NotUpgraded,
-    /// No device has sent the message that is to be edited, deleted or reacted to.
+    /// The target of an edit, deletion or reaction does not exist.
     NoSuchMessage,
     /// Only the author may edit a message. In rooms, moderators may delete it, too.
     NotAuthor,
     /// Edits, deletions and reactions work once all servers are upgraded.
     NoEditsYet,
-    /// Another cluster in the conversation does not know edits, deletions and reactions.
+    /// Another cluster in the conversation does not support edits, deletions and reactions.
     NoEditsThere,
     /// The cluster that owns the room no longer shares it.
     NotShared,
     /// The other cluster cannot share rooms yet.
     OldCluster,
-    /// As many searches run on the server as are allowed.
+    /// The server has reached its limit of concurrent searches.
     SearchBusy,
-    /// The message is from a guest of a room that further clusters share. They know it by another
-    /// ID, so its change would be missing there.
+    /// The target message is from a guest, in a room that three or more clusters share. The third
+    /// cluster has it under another ID and could not apply the change.
     ThirdCluster,
     /// The command needs [`super::state::ADMIN_FORMAT`].
     OldServers,
@@ -85,7 +85,7 @@ pub enum Refusal {
     Disabled,
     /// Another administrator changed the account at the same time.
     UserChanged,
-    /// A linked cluster does not know that users can be renamed and deleted.
+    /// A linked cluster does not support renaming and deleting users.
     NoRenamesThere,
     /// Only bots have hooks.
     NotBot,
@@ -102,7 +102,11 @@ pub enum Refusal {
 impl Refusal {
     const ALL: [(Self, u32, &'static str); 48] = [
         (Self::NameTaken, 1, "this name is taken"),
-        (Self::NameInvalid, 2, "names are a–z, then a–z, 0–9, '.', '_' or '-', at most 32"),
+        (
+            Self::NameInvalid,
+            2,
+            "a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",
+        ),
         (Self::NoSuchUser, 3, "there is no such user"),
         (Self::NoSuchConversation, 4, "there is no such conversation"),
         (Self::NotMember, 5, "you are not a member of this conversation"),
@@ -113,8 +117,8 @@ impl Refusal {
         (Self::Overloaded, 10, "the server is overloaded: try again"),
         (Self::Version, 11, "client and server have no protocol version in common"),
         (Self::WrongCluster, 12, "this server belongs to another cluster"),
-        (Self::Protocol, 13, "a message that is not allowed here"),
-        (Self::Overtaken, 14, "another login of this device came between: try again"),
+        (Self::Protocol, 13, "the client sent a message that is not allowed here"),
+        (Self::Overtaken, 14, "another login of this device came first: try again"),
         (Self::NoSuchDevice, 15, "you have no such device"),
         (
             Self::InvitationNeeded,
@@ -124,15 +128,19 @@ impl Refusal {
         (Self::InvitationInvalid, 17, "this invitation is unknown, used or expired"),
         (Self::RegistrationClosed, 18, "registration is closed"),
         (Self::NotLinked, 19, "this cluster is not linked to the one after the @"),
-        (Self::Unreachable, 20, "the other cluster does not answer now: try again later"),
+        (Self::Unreachable, 20, "the other cluster is not answering: try again later"),
         (Self::RoomNameTaken, 21, "another room has this name"),
-        (Self::RoomNameInvalid, 22, "room names are a–z, 0–9, '.', '_' or '-', at most 32"),
+        (
+            Self::RoomNameInvalid,
+            22,
+            "a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",
+        ),
         (Self::NotAllowed, 23, "only the room's owners or moderators may do this"),
         (Self::Banned, 24, "you are banned from this room: ask one of its moderators"),
         (Self::RoomFull, 25, "there are too many members or rooms"),
         (Self::TopicInvalid, 26, "a topic is one line of at most 400 bytes"),
         (Self::Archived, 27, "this room is archived: it can only be read"),
-        (Self::RoomChanged, 28, "somebody else changed the room just now: look, and try again"),
+        (Self::RoomChanged, 28, "somebody else changed the room just now: check it and try again"),
         (Self::LocalOnly, 29, "only users of the room's own cluster may do this or be moderators"),
         (Self::NotUpgraded, 30, "rooms work once all servers are up and have this version"),
         (Self::NoSuchMessage, 31, "there is no such message"),
@@ -145,11 +153,11 @@ impl Refusal {
         (
             Self::NoEditsThere,
             34,
-            "the other cluster does not know edits, deletions and reactions: it must be upgraded",
+            "the other cluster must be upgraded to support edits, deletions and reactions",
         ),
         (Self::NotShared, 35, "this room is no longer shared with your cluster"),
         (Self::OldCluster, 36, "the other cluster's servers are too old to share rooms"),
-        (Self::SearchBusy, 37, "too many searches run on this server: try again"),
+        (Self::SearchBusy, 37, "too many searches are running on this server: try again"),
         (
             Self::ThirdCluster,
             38,
@@ -157,7 +165,11 @@ impl Refusal {
         ),
         (Self::OldServers, 39, "this works once all servers are up and have this version"),
         (Self::Disabled, 40, "this account is disabled: ask an administrator"),
-        (Self::UserChanged, 41, "somebody else changed the account just now: look, and try again"),
+        (
+            Self::UserChanged,
+            41,
+            "somebody else changed the account just now: check it and try again",
+        ),
         (Self::NoRenamesThere, 42, "a linked cluster is too old for renamed and deleted users"),
         (Self::NotBot, 43, "this name belongs to a person, not to a bot"),
         (Self::LabelInvalid, 44, "a label is one line of at most 64 bytes"),
@@ -171,7 +183,7 @@ impl Refusal {
         (Self::MessageLost, 48, "the servers that held this message have lost it: send it again"),
     ];
 
-    /// Whether only clients that know rooms understand the code.
+    /// Whether only clients that support rooms understand the code.
     #[must_use]
     pub fn is_of_rooms(self) -> bool {
         self.code() > Self::Unreachable.code()

@@ -34,7 +34,7 @@ impl State {
         id: UserId,
         name: &str,
     ) -> Result<(), Rejected> {
-        if self.meta.format < ADMIN_FORMAT || !self.is_of(number, id) {
+        if self.meta.format < ADMIN_FORMAT || !self.link_owns_user(number, id) {
             return Err(Rejected);
         }
         let Some(user) = self.user(id).filter(|_| self.exists(id)).cloned() else { return Ok(()) };
@@ -46,14 +46,14 @@ impl State {
         Ok(())
     }
 
-    /// Writes the row of a user of another cluster, who takes the name from anybody who had it.
-    /// That happens when the answer to a lookup overtakes the exports.
+    /// Writes the row of a user of another cluster, and removes the name from any user who still
+    /// has it. Such a conflict arises when the answer to a lookup overtakes the exports.
     pub(super) fn name_remote_user(&mut self, changes: &mut Changes, user: User) {
-        let holder = self.away.get(&(user.id.cluster, user.name.clone()));
+        let holder = self.remote_names.get(&(user.id.cluster, user.name.clone()));
         if let Some(holder) = holder.and_then(|id| self.user(*id)).cloned() {
             self.put_user(changes, holder.without_name(UserStatus::Renamed));
         }
-        self.tell_rooms_of(changes, user.id);
+        self.refresh_member_lists(changes, user.id);
         self.put_user(changes, user);
     }
 }

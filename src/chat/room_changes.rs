@@ -1,6 +1,6 @@
 //! Creates rooms and changes their settings. Every change adds a note to the room's history.
 
-use super::account::changed;
+use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use super::event::Event;
@@ -14,9 +14,9 @@ use super::state::{ADMIN_FORMAT, ROOMS_FORMAT, State};
 use super::write::{Room, RoomMember, RoomRole};
 use crate::limits;
 
-/// Newest rooms among which a repeated command looks for the one that it created. It arrives within
-/// seconds, when there are few newer ones.
-const NEWEST: usize = 256;
+/// How many of the newest rooms are searched to detect a repeated `Create`. Repeats arrive within
+/// seconds, so few rooms are newer.
+const RECENT_ROOMS: usize = 256;
 
 /// The author of a room change, and the ID of the command.
 #[derive(Clone, Copy)]
@@ -29,7 +29,7 @@ pub(super) struct Author {
 impl State {
     pub(super) fn change_room(&mut self, changes: &mut Changes, order: &ChangeRoom) {
         let (user, by) = match order.by {
-            Requester::User { user, by } if !self.is_over(by) => (Some(user), Some(by)),
+            Requester::User { user, by } if !self.is_superseded(by) => (Some(user), Some(by)),
             Requester::User { .. } => return,
             Requester::Operator => (None, None),
         };
@@ -40,7 +40,7 @@ impl State {
         let author = Author { user, change: order.change };
         let result = allowed.and_then(|()| self.try_change_room(changes, author, order));
         if let Some(by) = by {
-            changed(changes, by, order.change, result);
+            emit_change_result(changes, by, order.change, result);
         }
     }
 
@@ -121,7 +121,7 @@ impl State {
         author: Author,
         (name, topic, private): (&str, &str, bool),
     ) -> Result<(), Refusal> {
-        let name = own_name(name)?;
+        let name = local_room_name(name)?;
         check_topic(topic)?;
         if self.has_created(author.change) {
             return Ok(());
@@ -167,9 +167,9 @@ impl State {
         (self.meta.format >= ADMIN_FORMAT).then_some((user, self.meta.last_at_ms))
     }
 
-    /// Whether a change has created a room, which may have another name by now.
+    /// Whether this change has already created a room, even one that was renamed since.
     fn has_created(&self, change: ChangeId) -> bool {
-        let mut newest = self.rooms.values().rev().take(NEWEST);
+        let mut newest = self.rooms.values().rev().take(RECENT_ROOMS);
         newest.any(|room| room.row.created_by == change)
     }
 
@@ -229,7 +229,7 @@ impl State {
     fn check_setting(&self, row: &Room, setting: &RoomSetting) -> Result<(), Refusal> {
         let becomes_default = match setting {
             RoomSetting::Name(name) => {
-                let name = own_name(name)?;
+                let name = local_room_name(name)?;
                 let is_taken = self.room_names.contains_key(&name);
                 return if is_taken { Err(Refusal::RoomNameTaken) } else { Ok(()) };
             }
@@ -260,8 +260,8 @@ impl State {
     }
 
     /// Appends a note to the room's history. Notes come from no device: their message ID is made of
-    /// the room, the generation and the seq, in a group where no device sends. So nobody can write a
-    /// message with the same ID.
+    /// the room, the generation and the seq, in a group where no device sends. So nobody can write
+    /// a message with the same ID.
     pub(super) fn add_note(
         &mut self,
         changes: &mut Changes,
@@ -296,15 +296,15 @@ impl State {
         self.append_to_room(changes, run);
     }
 
-    /// Stands for the device in the message IDs of a room's notes.
+    /// The pseudo-device in the message IDs of a room's notes.
     pub(super) fn note_device(&self, room: ConversationId) -> DeviceId {
         let place = (u128::from(room.0) << 64) | u128::from(self.meta.generation);
         DeviceId(place.to_be_bytes())
     }
 }
 
-/// The name of a new room of this cluster.
-fn own_name(name: &str) -> Result<RoomName, Refusal> {
+/// Validates a name for a room of this cluster.
+fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
     let name = RoomName::exact(name).ok().filter(RoomName::is_local);
     name.ok_or(Refusal::RoomNameInvalid)
 }

@@ -1,5 +1,5 @@
 //! Copies of rooms that other clusters own. Local users read and join here. Their messages are
-//! exported to the owner, which places them in the room's order and sends them back.
+//! exported to the owner, which places them (assigns their seqs in the room) and sends them back.
 
 use super::changes::Changes;
 use super::command::Send;
@@ -28,24 +28,24 @@ impl State {
         self.rooms.get(&id).is_some_and(|room| room.row.original.is_some())
     }
 
-    /// Applies the owner's settings. The first ones create the copy, and an empty name ends it.
+    /// Applies the owner's settings. Creates the copy if there is none; an empty name ends it.
     pub(super) fn copy_settings(
         &mut self,
         changes: &mut Changes,
         number: LinkNumber,
         original: ConversationId,
-        told: &SharedSettings,
+        received: &SharedSettings,
     ) -> Result<(), Rejected> {
         let known = self.copies.get(&(number, original)).copied();
-        if told.name.is_empty() {
+        if received.name.is_empty() {
             if let Some(id) = known {
                 self.end_copy(changes, id);
             }
             return Ok(());
         }
         let alias = self.links.get(&number).map_or("", |link| link.alias.as_str());
-        let name = RoomName::exact(&format!("{}@{alias}", told.name)).map_err(|_| Rejected)?;
-        check_topic(&told.topic).map_err(|_| Rejected)?;
+        let name = RoomName::exact(&format!("{}@{alias}", received.name)).map_err(|_| Rejected)?;
+        check_topic(&received.topic).map_err(|_| Rejected)?;
         let other = self.room_names.get(&name).copied().filter(|other| Some(*other) != known);
         if let Some(other) = other {
             // The owner was restored to a state without that room, and has reused its name.
@@ -59,11 +59,11 @@ impl State {
         let room = self.rooms.get_mut(&id).ok_or(Rejected)?;
         let next = room.row.last_seq + 1;
         let row = &mut room.row;
-        row.topic.clone_from(&told.topic);
-        row.private = !told.is_open;
-        row.moderated = told.moderated;
-        row.archived = told.archived;
-        row.shared_from = told.shared_history.then_some(row.shared_from.unwrap_or(next));
+        row.topic.clone_from(&received.topic);
+        row.private = !received.is_open;
+        row.moderated = received.moderated;
+        row.archived = received.archived;
+        row.shared_from = received.shared_history.then_some(row.shared_from.unwrap_or(next));
         changes.rooms.insert(id);
         changes.events.push(Event::RoomChanged { room: id });
         Ok(())
@@ -122,7 +122,7 @@ impl State {
     }
 
     /// Ends a copy, because the room is no longer shared. If it is shared again, new members do not
-    /// see what is here now.
+    /// see the earlier history.
     fn end_copy(&mut self, changes: &mut Changes, id: ConversationId) {
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.shared_from = None;
@@ -158,20 +158,21 @@ impl State {
         number: LinkNumber,
         at_ms: u64,
         id: ConversationId,
-        told: &Run,
+        received: &Run,
     ) -> Result<(), Rejected> {
-        let end = told.first_number.checked_add(told.count()).ok_or(Rejected)?;
-        let is_sound = told.first_number > 0
+        let end = received.first_number.checked_add(received.count()).ok_or(Rejected)?;
+        let is_valid = received.first_number > 0
             && end <= LAST_NUMBER
-            && (1..=limits::EXPORT_MESSAGES).contains(&told.bodies.len())
-            && told.bodies.iter().all(|body| fits(body) && is_short(body));
-        if !is_sound {
+            && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
+            && received.bodies.iter().all(|body| fits(body) && is_short(body));
+        if !is_valid {
             return Err(Rejected);
         }
-        let is_note = told.bodies.iter().all(|body| body.kind == KIND_NOTE);
-        let is_own = !is_note && self.is_local(told.sender);
-        if is_own && !self.take_unplaced(changes, id, told) {
-            // Not written here, or already placed: an owner that lost it has reimported it.
+        let is_note = received.bodies.iter().all(|body| body.kind == KIND_NOTE);
+        let is_own = !is_note && self.is_local(received.sender);
+        if is_own && !self.take_unplaced(changes, id, received) {
+            // Not sent from here, or already placed. The latter happens when the owner has lost the
+            // messages and imported them again.
             return Ok(());
         }
         let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq + 1;
@@ -180,16 +181,16 @@ impl State {
             conversation: id,
             first_seq,
             // The owner's clock may be ahead, but no message is newer than its import.
-            at_ms: told.at_ms.min(at_ms),
-            sender_name: self.sender_name(told, &alias),
-            bodies: told
+            at_ms: received.at_ms.min(at_ms),
+            sender_name: self.sender_name(received, &alias),
+            bodies: received
                 .bodies
                 .iter()
                 .map(|body| note_from(&alias, body, self.meta.format))
                 .collect(),
-            ..*told
+            ..*received
         };
-        if !is_own && !self.keeps_id(changes, number, at_ms, told) {
+        if !is_own && !self.keeps_id(changes, number, at_ms, received) {
             // No device here has such an ID, so it is unique.
             (run.origin, run.device) = (self.meta.cluster, self.note_device(id));
             (run.group, run.first_number) = (Group::MAX, first_seq);
@@ -205,43 +206,46 @@ impl State {
         changes: &mut Changes,
         number: LinkNumber,
         at_ms: u64,
-        told: &Run,
+        received: &Run,
     ) -> bool {
-        let is_origin = self.links.get(&number).is_some_and(|link| link.is(told.origin));
-        let is_theirs = told.group == 0 && is_origin && self.is_of(number, told.sender);
+        let is_origin = self.links.get(&number).is_some_and(|link| link.is(received.origin));
+        let is_theirs =
+            received.group == 0 && is_origin && self.link_owns_user(number, received.sender);
         if !is_theirs
-            || self.add_user(changes, number, at_ms, told.sender, &told.sender_name).is_err()
+            || self
+                .add_user(changes, number, at_ms, received.sender, &received.sender_name)
+                .is_err()
         {
             return false;
         }
-        let known = self.add_device_of(changes, number, at_ms, told.sender, told.device);
+        let known = self.add_device_of(changes, number, at_ms, received.sender, received.device);
         let Ok(known) = known else { return false };
-        let fresh = Sent { device: told.device, ..Sent::default() };
+        let fresh = Sent { device: received.device, ..Sent::default() };
         let sent = known.sent.entry(0).or_insert(fresh);
-        if told.first_number <= sent.last_number {
+        if received.first_number <= sent.last_number {
             return false;
         }
-        sent.last_number = told.first_number + told.count() - 1;
-        changes.sent.insert((told.device, 0));
+        sent.last_number = received.first_number + received.count() - 1;
+        changes.sent.insert((received.device, 0));
         true
     }
 
     /// The sender's name as local users see it; `alias` is the owner's. Empty only for an
     /// administrator, who writes nothing but notes.
-    fn sender_name(&self, told: &Run, alias: &str) -> String {
-        if self.is_local(told.sender) {
-            return self.name_of(told.sender);
+    fn sender_name(&self, received: &Run, alias: &str) -> String {
+        if self.is_local(received.sender) {
+            return self.name_of(received.sender);
         }
-        let is_note = told.bodies.iter().all(|body| body.kind == KIND_NOTE);
-        if is_note && told.sender.number == 0 {
+        let is_note = received.bodies.iter().all(|body| body.kind == KIND_NOTE);
+        if is_note && received.sender.number == 0 {
             return String::new();
         }
-        let full = FullName::fold(&with_cluster(&told.sender_name, alias));
+        let full = FullName::fold(&with_cluster(&received.sender_name, alias));
         let Ok(FullName { name, cluster: Some(theirs) }) = full else {
-            // The ID has a `/`, so it is nobody's name.
-            return told.sender.to_string();
+            // Fall back to the ID. It contains a `/`, so it cannot be mistaken for a name.
+            return received.sender.to_string();
         };
-        if let Some(link) = self.link_of(told.sender).filter(|link| !link.alias.is_empty()) {
+        if let Some(link) = self.link_of(received.sender).filter(|link| !link.alias.is_empty()) {
             return format!("{name}@{}", link.alias);
         }
         let is_taken = |name: &str| name == self.meta.name || self.link_by_alias(name).is_some();
@@ -251,7 +255,7 @@ impl State {
         // Prevents impersonation of users of the cluster that has this alias here. The longer name
         // may exceed the length limit of an alias.
         let longer = format!("{theirs}.{alias}");
-        if is_taken(&longer) { told.sender.to_string() } else { format!("{name}@{longer}") }
+        if is_taken(&longer) { received.sender.to_string() } else { format!("{name}@{longer}") }
     }
 
     /// Sets the role that the owner has given to a local user.
@@ -266,7 +270,7 @@ impl State {
         let id = *self.copies.get(&(number, original)).ok_or(Rejected)?;
         let room = self.rooms.get(&id).filter(|room| room.row.name.is_some()).ok_or(Rejected)?;
         let is_answer = answers != ChangeId::default();
-        // Nobody is made a member without having asked for it.
+        // The owner may add a local user only in answer to their join.
         let is_possible = role <= RoomRole::Invited || (role == RoomRole::Member && is_answer);
         if !self.is_local(user) || !self.users.contains_key(&user) || !is_possible {
             return Err(Rejected);
@@ -291,7 +295,8 @@ impl State {
         changed.map_err(|_| Rejected)
     }
 
-    /// Lets a local user join or leave, and tells the owner. Only the owner gives other roles.
+    /// Lets a local user join or leave, and exports that to the owner. Only the owner assigns other
+    /// roles.
     pub(super) fn set_role_in_copy(
         &mut self,
         changes: &mut Changes,
@@ -370,18 +375,18 @@ impl State {
     }
 
     /// Records that the owner has placed local users' messages. False if they were not pending.
-    fn take_unplaced(&mut self, changes: &mut Changes, id: ConversationId, told: &Run) -> bool {
-        let known = self.devices.get_mut(&told.device);
-        let known = known.filter(|known| known.row.user == told.sender && told.group == 0);
+    fn take_unplaced(&mut self, changes: &mut Changes, id: ConversationId, received: &Run) -> bool {
+        let known = self.devices.get_mut(&received.device);
+        let known = known.filter(|known| known.row.user == received.sender && received.group == 0);
         let sent = known.and_then(|known| known.sent.get_mut(&0));
-        let taken = sent.and_then(|s| s.take_unplaced(id, told.first_number, told.count()));
+        let taken = sent.and_then(|s| s.take_unplaced(id, received.first_number, received.count()));
         if taken.is_some() {
-            changes.sent.insert((told.device, 0));
+            changes.sent.insert((received.device, 0));
         }
         taken.is_some()
     }
 
-    /// Notes that the owner has refused messages, and tells their device.
+    /// Records that the owner has refused messages, and notifies their device.
     pub(super) fn refuse_unplaced(
         &mut self,
         changes: &mut Changes,
@@ -401,7 +406,7 @@ impl State {
 }
 
 impl Sent {
-    /// Adds messages that the owner has yet to place. False if there are too many.
+    /// Adds messages that the owner has yet to place. Returns false if too many ranges are pending.
     fn add_unplaced(&mut self, new: Unplaced) -> bool {
         if let Some(last) = self.unplaced.last_mut()
             && (last.room, last.refusal) == (new.room, None)
@@ -430,11 +435,11 @@ impl Sent {
                 && (1..=u.count).contains(&count)
         };
         let at = self.unplaced.iter().position(is_next)?;
-        let stretch = self.unplaced.get_mut(at)?;
-        let taken = Unplaced { count, ..*stretch };
-        stretch.first_number += count;
-        stretch.count -= count;
-        if stretch.count == 0 {
+        let range = self.unplaced.get_mut(at)?;
+        let taken = Unplaced { count, ..*range };
+        range.first_number += count;
+        range.count -= count;
+        if range.count == 0 {
             self.unplaced.remove(at);
         }
         Some(taken)
@@ -478,7 +483,7 @@ impl Sent {
     }
 }
 
-/// A name from the cluster `alias`, where names without a cluster are local.
+/// Qualifies a name that the cluster `alias` sent, unless it already has a cluster.
 fn with_cluster(name: &str, alias: &str) -> String {
     if name.contains('@') { name.to_owned() } else { format!("{name}@{alias}") }
 }
@@ -487,7 +492,8 @@ fn with_cluster(name: &str, alias: &str) -> String {
 fn note_from(alias: &str, body: &Body, format: u32) -> Body {
     let name = |name: String| with_cluster(&name, alias);
     let reason = Note::reason(body).unwrap_or_default();
-    // Servers of earlier formats know neither reasons nor voices, and all must write the same.
+    // Older servers parse neither reasons nor voice notes, and all servers must store the same
+    // bytes.
     let (note, reason) = match format < ADMIN_FORMAT {
         true => (Note::of_whole(body).filter(|note| !matches!(note, Note::Voice(..))), ""),
         false => (Note::of(body), reason),

@@ -22,7 +22,7 @@ impl RoomState {
         Self { row, members: Vec::new(), present: Arc::default() }
     }
 
-    /// A user's row, also if they have left or are only invited.
+    /// A user's row, even if they have left or are only invited.
     #[must_use]
     pub fn member(&self, user: UserId) -> Option<&RoomMember> {
         let place = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
@@ -53,14 +53,14 @@ impl RoomState {
         &self.present
     }
 
-    /// Number of members. Those of a copy are counted in all clusters.
+    /// Number of members. For a copy, this includes the members in all clusters.
     #[must_use]
     pub fn size(&self) -> u64 {
         self.row.original.map_or(self.present.len() as u64, |original| original.members)
     }
 
-    /// Whether all members are told how far each of them has read. In larger rooms this would cost
-    /// the square of the number of members.
+    /// Whether members see each other's read markers. Only in small rooms, because the cost is
+    /// quadratic in the number of members.
     #[must_use]
     pub fn shares_markers(&self) -> bool {
         self.size() <= limits::ROOM_SHARED_MARKERS as u64
@@ -139,8 +139,8 @@ impl RoomState {
     }
 
     /// The member who takes over if the room has no owner: the moderator who joined first, else the
-    /// member who did. `leaving` has just given up that role, and gets it back only if nobody else
-    /// is there. Users of other clusters cannot own the room.
+    /// member who did. `leaving` has just given up the ownership, and is chosen only if there is no
+    /// other candidate. Users of other clusters cannot own the room.
     pub(super) fn successor(
         &self,
         leaving: UserId,
@@ -169,7 +169,8 @@ impl ListedRoom<'_> {
     }
 }
 
-/// Inserts an item without doubling the list's memory: there can be a million members.
+/// Inserts an item without doubling the list's capacity: all rooms together can have a million
+/// members.
 fn insert<T>(list: &mut Vec<T>, place: usize, item: T) {
     if list.len() == list.capacity() {
         list.reserve_exact(list.len() / 16 + 1);

@@ -53,7 +53,7 @@ pub(crate) fn seeds(count: u64, mut test: impl FnMut(&mut StdRng)) {
 }
 
 /// A log of `entries` entries, in which many commands are repeated, refused, early or late. Most
-/// have rooms.
+/// logs raise the format, so that they have rooms.
 pub(crate) fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
     let mut state = State::default();
     let mut log: Vec<Entry> = Vec::new();
@@ -71,7 +71,7 @@ pub(crate) fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
         for _ in 0..rng.random_range(1..6) {
             commands.push(command(rng, &state));
         }
-        // Copies that were on their way when a leader failed.
+        // Duplicates that were in flight when a leader failed.
         if rng.random_bool(0.2) {
             commands.extend(log.choose(rng).and_then(|(_, early)| early.choose(rng)).cloned());
         }
@@ -211,7 +211,7 @@ fn send(rng: &mut StdRng, state: &State) -> Send {
     Send { device, epoch, group, first_number, confirmed, to, bodies }
 }
 
-/// An answer to one of a few messages, or a change of it.
+/// A reply to one of a few messages, or a change of it.
 pub(crate) fn referring(rng: &mut StdRng, text: &str) -> Body {
     let (device, number) = (device(rng.random_range(0..8)), rng.random_range(1..15));
     let id = MessageId { origin: CLUSTER, device, group: 0, number };

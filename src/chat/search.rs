@@ -45,7 +45,7 @@ struct Word {
 
 impl Pattern {
     /// A pattern of these words, each of which may contain spaces. Without a word, every text
-    /// matches. `None` if nothing of a word is left to look for, as of a single accent.
+    /// matches. `None` if a word folds to nothing, as a lone accent does.
     #[must_use]
     pub fn new(words: &[String]) -> Option<Self> {
         let word = |word: &String| {
@@ -76,7 +76,7 @@ impl Pattern {
         self.words.first().map(|word| word.folded.as_str())
     }
 
-    /// Whether a text contains all words. `space` is overwritten; reuse it for the next text.
+    /// Whether a text contains all words. `space` is a scratch buffer; reuse it for the next text.
     #[must_use]
     pub fn matches(&self, text: &[u8], space: &mut String) -> bool {
         if self.words.is_empty() {
@@ -94,7 +94,7 @@ impl Pattern {
         self.words.iter().all(|word| word.finder.find(space.as_bytes()).is_some())
     }
 
-    /// The position in a text of the word that comes first there.
+    /// The byte range of the first match in a text.
     #[must_use]
     pub fn find(&self, text: &str) -> Option<Range<usize>> {
         let mut folded = String::new();
@@ -141,8 +141,8 @@ fn add_parts(out: &mut String, c: char) {
     });
 }
 
-/// Appends a character. The voice marks of Japanese and the letters of Korean join the character
-/// before them, because there they make another letter.
+/// Appends a character. Japanese voicing marks and Hangul jamo are recomposed with the preceding
+/// character, because they form a different letter rather than an accent.
 fn add(out: &mut String, c: char) {
     let joins = matches!(c, '\u{3099}' | '\u{309a}' | '\u{1161}'..='\u{11c2}');
     if let Some(before) = out.chars().next_back().filter(|_| joins)
@@ -160,7 +160,7 @@ const fn is_ignored(c: char) -> bool {
         // Latin, Greek and Cyrillic.
         '\u{300}'..='\u{36f}' | '\u{483}'..='\u{487}' | '\u{1ab0}'..='\u{1aff}'
         | '\u{1dc0}'..='\u{1dff}' | '\u{20d0}'..='\u{20ff}' | '\u{fe20}'..='\u{fe2f}'
-        // Hebrew and Arabic, with the line that stretches Arabic words.
+        // Hebrew and Arabic, including the tatweel.
         | '\u{591}'..='\u{5bd}' | '\u{5bf}' | '\u{5c1}' | '\u{5c2}' | '\u{5c4}' | '\u{5c5}'
         | '\u{5c7}' | '\u{610}'..='\u{61a}' | '\u{640}' | '\u{64b}'..='\u{65f}' | '\u{670}'
         | '\u{6d6}'..='\u{6dc}'

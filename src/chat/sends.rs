@@ -52,7 +52,7 @@ impl State {
         }
     }
 
-    /// Posts new bodies, numbered from `number`, in stretches with the same outcome.
+    /// Posts new bodies, numbered from `number`, in runs with the same outcome.
     fn post(
         &mut self,
         changes: &mut Changes,
@@ -62,26 +62,26 @@ impl State {
         mut number: u64,
         bodies: &[Body],
     ) {
-        let place = self.target_conversation(changes, sender, send.to);
+        let resolved = self.target_conversation(changes, sender, send.to);
         let mut quota = self.quota_left(sender);
         let check = |(number, body): (u64, &Body)| {
             let from = Origin { user: sender, device: send.device, number };
-            let conversation = self.check_body(place, send.to, from, body)?;
+            let conversation = self.check_body(resolved, send.to, from, body)?;
             quota.take(body).map(|()| conversation)
         };
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
         let mut rest = bodies;
         for same in results.chunk_by(|a, b| a == b) {
-            let (stretch, later) = rest.split_at(same.len());
+            let (batch, later) = rest.split_at(same.len());
             rest = later;
-            let count = stretch.len() as u64;
+            let count = batch.len() as u64;
             let done = match same[0] {
                 Ok(copy) if self.is_copy(copy) => {
-                    self.forward(changes, send, (at_ms, sender, number), copy, stretch)
+                    self.forward(changes, send, (at_ms, sender, number), copy, batch)
                 }
                 Ok(conversation) => {
                     let id = (at_ms, sender, number);
-                    self.commit(changes, send, id, conversation, stretch);
+                    self.commit(changes, send, id, conversation, batch);
                     count
                 }
                 Err(refusal) => self.refuse(changes, send, number, count, refusal),
@@ -118,23 +118,24 @@ impl State {
         }
     }
 
-    /// Returns the conversation for a body. `place` is the one for all bodies of the command.
+    /// Checks a body and returns its conversation. `resolved` is the result of resolving `to`,
+    /// which is the same for all bodies of the command.
     pub(super) fn check_body(
         &self,
-        place: Result<ConversationId, Refusal>,
+        resolved: Result<ConversationId, Refusal>,
         to: Target,
         from: Origin,
         body: &Body,
     ) -> Result<ConversationId, Refusal> {
         let is_deletion = body.kind == KIND_DELETION && self.is_change(body);
-        let id = match (place, to) {
+        let id = match (resolved, to) {
             // In a moderated room or with a deleted user, members may still delete their messages.
             (Err(Refusal::NotAllowed | Refusal::NoSuchUser), Target::Conversation(id))
                 if is_deletion =>
             {
                 id
             }
-            (place, _) => place?,
+            (resolved, _) => resolved?,
         };
         if !fits(body) {
             return Err(Refusal::BodySize);
@@ -273,8 +274,9 @@ impl State {
                 if !room.row.members.iter().all(|member| self.exists(*member)) {
                     return Err(Refusal::NoSuchUser);
                 }
-                let away = self.remote_member(id);
-                let open = away.is_none_or(|away| self.link_of(away).is_some_and(Link::is_open));
+                let remote = self.remote_member(id);
+                let open =
+                    remote.is_none_or(|remote| self.link_of(remote).is_some_and(Link::is_open));
                 return if open { Ok(id) } else { Err(Refusal::NotLinked) };
             }
             Target::User(other) => other,
@@ -309,7 +311,7 @@ impl State {
     }
 }
 
-/// Refuses messages without remembering it: no send number is used up.
+/// Refuses messages without recording the refusal, so their send numbers stay unused.
 fn refuse_unrecorded(changes: &mut Changes, send: &Send, refusal: Refusal) {
     changes.events.push(Event::Outcome {
         device: send.device,

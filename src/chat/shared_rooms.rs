@@ -1,5 +1,5 @@
-//! Rooms of this cluster that others have a copy of. All messages and changes are exported to them.
-//! Their users join and write by exports, too, so the room has one order for everybody.
+//! Rooms of this cluster of which other clusters have a copy. All messages and changes are exported
+//! to them. Their users join and write by exports, too, so the room has one order for everybody.
 
 use super::changes::Changes;
 use super::command::Target;
@@ -22,7 +22,7 @@ use crate::limits;
 impl State {
     /// Invites, removes or bans a user of another cluster, or everybody there. The first invitation
     /// gives that cluster a copy of the room.
-    pub(super) fn set_role_elsewhere(
+    pub(super) fn set_remote_role(
         &mut self,
         changes: &mut Changes,
         author: Author,
@@ -46,7 +46,7 @@ impl State {
                 }
                 self.check_sharing(room, link)?;
                 if before >= role {
-                    // An administrator adds somebody who is invited already.
+                    // An administrator adds a user who is already invited.
                     self.change_member(changes, id, user, before)?;
                     self.note_change(id, user, author.change);
                     return Ok(());
@@ -71,7 +71,7 @@ impl State {
         }
         self.end_unused_sharing(changes, id, number);
         if !was_empty {
-            self.find_successor(changes, author, id, user);
+            self.ensure_owner(changes, author, id, user);
         }
         Ok(())
     }
@@ -125,7 +125,7 @@ impl State {
         members.filter(|member| member.role > RoomRole::None)
     }
 
-    /// Stops the exports to a cluster of which nobody is in the room or invited to it.
+    /// Stops sharing a room with a cluster if none of its users is a member or invited.
     fn end_unused_sharing(
         &mut self,
         changes: &mut Changes,
@@ -143,8 +143,8 @@ impl State {
         self.export_end(changes, id, number);
     }
 
-    /// Removes all users of a cluster that is no longer trusted, and stops the exports to it. Else
-    /// it would get what is written from now on if it is trusted again.
+    /// Removes all users of a cluster that is no longer trusted, and stops the exports to it.
+    /// Otherwise, once trusted again, it would receive everything written in the meantime.
     pub(super) fn end_sharing_with(&mut self, changes: &mut Changes, number: LinkNumber) {
         let Some(link) = self.links.get(&number) else { return };
         let everybody = UserId { cluster: link.cluster, number: 0 };
@@ -157,7 +157,7 @@ impl State {
             self.end_unused_sharing(changes, id, number);
             self.add_note(changes, author, id, &removed);
             if !was_empty {
-                self.find_successor(changes, author, id, everybody);
+                self.ensure_owner(changes, author, id, everybody);
             }
         }
     }
@@ -229,7 +229,7 @@ impl State {
         self.export_news(changes, (number, id), RoomNews::Role { user, role, answers });
     }
 
-    /// Exports news of a room, which has this ID in the cluster that owns it.
+    /// Exports an update of a room. `room` is its ID in the cluster that owns it.
     pub(super) fn export_news(
         &mut self,
         changes: &mut Changes,
@@ -248,45 +248,45 @@ impl State {
         number: LinkNumber,
         at_ms: u64,
         id: ConversationId,
-        told: &Run,
+        received: &Run,
     ) -> Result<(), Rejected> {
-        let (first, count) = (told.first_number, told.count());
+        let (first, count) = (received.first_number, received.count());
         let end = first.checked_add(count).ok_or(Rejected)?;
-        let is_origin = self.links.get(&number).is_some_and(|link| link.is(told.origin));
-        let is_sound = first > 0
+        let is_origin = self.links.get(&number).is_some_and(|link| link.is(received.origin));
+        let is_valid = first > 0
             && end <= LAST_NUMBER
-            && told.group == 0
-            && (1..=limits::EXPORT_MESSAGES).contains(&told.bodies.len())
-            && told.bodies.iter().all(|body| fits(body) && body.kind != KIND_NOTE);
-        if !is_sound || !is_origin || !self.is_of(number, told.sender) {
+            && received.group == 0
+            && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
+            && received.bodies.iter().all(|body| fits(body) && body.kind != KIND_NOTE);
+        if !is_valid || !is_origin || !self.link_owns_user(number, received.sender) {
             return Err(Rejected);
         }
-        self.add_user(changes, number, at_ms, told.sender, &told.sender_name)?;
-        let known = self.add_device_of(changes, number, at_ms, told.sender, told.device)?;
-        let fresh = Sent { device: told.device, ..Sent::default() };
+        self.add_user(changes, number, at_ms, received.sender, &received.sender_name)?;
+        let known = self.add_device_of(changes, number, at_ms, received.sender, received.device)?;
+        let fresh = Sent { device: received.device, ..Sent::default() };
         let sent = known.sent.entry(0).or_insert(fresh);
         if first <= sent.last_number {
             // A repeat: the other cluster has lost the first answer.
-            self.refuse_written(changes, number, id, told, Refusal::Overtaken);
+            self.refuse_written(changes, number, id, received, Refusal::Overtaken);
             return Ok(());
         }
         sent.last_number = end - 1;
-        changes.sent.insert((told.device, 0));
+        changes.sent.insert((received.device, 0));
         let room = self.rooms.get(&id).filter(|room| room.row.shared.contains(&number));
         if room.is_none() {
-            self.refuse_written(changes, number, id, told, Refusal::NotShared);
+            self.refuse_written(changes, number, id, received, Refusal::NotShared);
             self.export_end(changes, id, number);
             return Ok(());
         }
-        let place = self.may_post(told.sender, id).map(|()| id);
+        let resolved = self.may_post(received.sender, id).map(|()| id);
         let check = |(number, body): (u64, &Body)| {
-            let from = Origin { user: told.sender, device: told.device, number };
-            self.check_body(place, Target::Conversation(id), from, body).err()
+            let from = Origin { user: received.sender, device: received.device, number };
+            self.check_body(resolved, Target::Conversation(id), from, body).err()
         };
-        let results: Vec<_> = (first..).zip(&told.bodies).map(check).collect();
+        let results: Vec<_> = (first..).zip(&received.bodies).map(check).collect();
         let mut done = 0;
         for same in results.chunk_by(|a, b| a == b) {
-            let part = told.part(done, same.len());
+            let part = received.part(done, same.len());
             done += same.len();
             match same[0] {
                 Some(refusal) => self.refuse_written(changes, number, id, &part, refusal),
@@ -320,10 +320,11 @@ impl State {
         changes: &mut Changes,
         number: LinkNumber,
         id: ConversationId,
-        told: &Run,
+        received: &Run,
         refusal: Refusal,
     ) {
-        let (device, first_number, count) = (told.device, told.first_number, told.count());
+        let (device, first_number, count) =
+            (received.device, received.first_number, received.count());
         let news = RoomNews::Refused { device, first_number, count, refusal };
         self.export_news(changes, (number, id), news);
     }
@@ -361,7 +362,7 @@ impl State {
         }
         self.end_unused_sharing(changes, id, number);
         if before.is_present() {
-            self.find_successor(changes, author, id, user);
+            self.ensure_owner(changes, author, id, user);
         }
     }
 }

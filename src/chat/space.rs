@@ -1,5 +1,6 @@
-//! Retention and quotas. The state counts the bytes of messages and says which ones are removed.
-//! It has no messages itself, so the leader finds the cuts in its store and proposes them.
+//! Retention and quotas. The state counts the bytes of messages and records up to which seq each
+//! history is removed (its cut). It holds no messages, so the leader computes the cuts from its
+//! store and proposes them.
 
 use super::changes::Changes;
 use super::ids::{ClusterId, ConversationId, DeviceId, Group, UserId};
@@ -7,11 +8,11 @@ use super::message::{Body, KIND_DELETION, KIND_EDIT, Run};
 use super::refusal::Refusal;
 use super::state::{ADMIN_FORMAT, State};
 
-/// As a room's age or a user's quota: no limit, whatever the cluster's is.
+/// As a room's maximum age or a user's quota: no limit, whatever the cluster's is.
 pub const UNLIMITED: u64 = u64::MAX;
-/// Bytes that a message counts besides its text: about what its ID, time and sender take.
+/// Bytes charged per message in addition to its text: roughly the size of its ID, time and sender.
 pub const MESSAGE_OVERHEAD: u64 = 100;
-/// Ends the device ID of placeholders. That of notes ends with the cluster's generation.
+/// The low 64 bits of a placeholder's device ID. Notes have the cluster's generation there.
 const PLACEHOLDER_DEVICE: u64 = u64::MAX;
 
 /// How long messages are kept, and how many. 0: not set.
@@ -32,9 +33,10 @@ pub struct ClusterSpace {
     pub bytes: u64,
     /// Messages that retention has removed.
     pub removed: u64,
-    /// Number of changes of limits, so that a late copy of one is not applied over a later one.
+    /// Raised by each change of a limit, so that a delayed duplicate cannot undo a later change.
     pub settings: u64,
-    /// The same for adjustments. Changes of limits raise it, too, and so void the planned cuts.
+    /// Like `settings`, for adjustments. Changes of limits raise it, too, which invalidates the
+    /// cuts that were planned before.
     pub version: u64,
     /// Deletions whose bytes still count, because only the stores know their sizes.
     pub deletions: u64,
@@ -50,7 +52,7 @@ pub struct HistorySpace {
     pub bytes: u64,
     /// All messages up to this seq are removed.
     pub removed_upto: u64,
-    /// Those of them that never counted as unread, see [`super::write::Room::notes`].
+    /// How many of the removed messages never counted as unread, see [`super::write::Room::notes`].
     pub removed_notes: u64,
 }
 
@@ -67,8 +69,8 @@ pub struct DeviceSpace {
     pub last_removed: LastRemoved,
 }
 
-/// The removed message of a device with the highest send number; all zero if there is none. A
-/// device that comes back late and asks for the outcome of a removed message is answered from this.
+/// The removed message of a device with the highest send number; all zero if there is none. Used to
+/// answer a device that resends a message after retention has removed it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LastRemoved {
     pub number: u64,
@@ -86,7 +88,7 @@ pub enum SpaceCommand {
         room: Option<ConversationId>,
         retention: Retention,
     },
-    /// Sets the quota of a user, or that of all who have none.
+    /// Sets the quota of a user, or the cluster's default.
     SetQuota {
         settings: u64,
         user: Option<UserId>,
@@ -95,7 +97,7 @@ pub enum SpaceCommand {
     Adjust(Adjustment),
 }
 
-/// Cuts, and corrections of the counts. These are differences, since messages arrive meanwhile.
+/// Cuts, and corrections of the counts. The corrections are deltas, since messages keep arriving.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Adjustment {
     /// No effect unless this is [`ClusterSpace::version`].
@@ -123,7 +125,7 @@ pub struct DeviceAdjustment {
     pub last_removed: LastRemoved,
 }
 
-/// The bytes that a body counts. Deletions are free, so that a user at their quota can make room.
+/// The bytes charged for a body. Deletions are free, so that a user at their quota can free space.
 #[must_use]
 pub fn counted_bytes(body: &Body) -> u64 {
     let is_deletion = body.kind == KIND_DELETION && body.is_change();
@@ -133,7 +135,7 @@ pub fn counted_bytes(body: &Body) -> u64 {
     body.data.len() as u64 + MESSAGE_OVERHEAD
 }
 
-/// Deleted messages without a sender that stand for removed ones, since clients wait for every seq.
+/// Tombstones without a sender in place of removed messages, since clients wait for every seq.
 #[must_use]
 pub fn placeholders(
     cluster: ClusterId,
@@ -161,8 +163,8 @@ fn placeholder_device(conversation: ConversationId) -> DeviceId {
 }
 
 impl Run {
-    /// Whether this stands for messages that retention has removed. All earlier ones are removed,
-    /// too.
+    /// Whether this run is a placeholder for messages that retention has removed. All earlier ones
+    /// are removed, too.
     #[must_use]
     pub fn is_placeholder(&self) -> bool {
         self.group == Group::MAX && self.device == placeholder_device(self.conversation)
@@ -247,7 +249,7 @@ impl State {
         bytes
     }
 
-    /// Notes that the earlier messages must be counted, if `format` is the first that counts.
+    /// On the upgrade to [`ADMIN_FORMAT`], records that existing messages are not counted yet.
     pub(super) const fn begin_counting(&mut self, format: u32) {
         if self.meta.format < ADMIN_FORMAT && format >= ADMIN_FORMAT {
             self.meta.space.is_partial = self.meta.last_conversation > 0;

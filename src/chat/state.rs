@@ -83,7 +83,7 @@ pub struct State {
     pub(super) memberships: BTreeMap<UserId, BTreeSet<ConversationId>>,
     pub(super) links: BTreeMap<LinkNumber, Link>,
     /// Users of other clusters, by cluster and name.
-    pub(super) away: BTreeMap<(ClusterId, UserName), UserId>,
+    pub(super) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
 }
 
 impl State {
@@ -114,7 +114,9 @@ impl State {
                 Command::SetFormat(format) => self.set_format(at_ms, *format),
                 Command::ChangeRoom(order) => self.change_room(&mut changes, order),
                 Command::Account(command) => self.apply_to_account(&mut changes, command),
-                Command::ObserveCluster(hear) => self.observe_cluster(&mut changes, at_ms, hear),
+                Command::ObserveCluster(observed) => {
+                    self.observe_cluster(&mut changes, at_ms, observed)
+                }
                 Command::Forget { cluster, heard_ms } => {
                     self.forget(&mut changes, *cluster, *heard_ms);
                 }
@@ -125,7 +127,7 @@ impl State {
                 Command::Rewind { cluster, generation } => {
                     self.rewind(&mut changes, *cluster, *generation);
                 }
-                Command::AddRemoteUser(meet) => self.add_remote_user(&mut changes, at_ms, meet),
+                Command::AddRemoteUser(remote) => self.add_remote_user(&mut changes, at_ms, remote),
                 Command::Import(import) => self.import(&mut changes, at_ms, import),
                 Command::SetLinkFeatures { cluster, features } => {
                     self.set_link_features(&mut changes, *cluster, *features);
@@ -247,7 +249,7 @@ impl State {
         ids.filter_map(|id| self.conversations.get(id))
     }
 
-    /// Seq of the last message of a conversation or room; `None` if there is no such one.
+    /// Seq of the last message of a conversation or room; `None` if it does not exist.
     #[must_use]
     pub fn last_seq(&self, id: ConversationId) -> Option<u64> {
         let direct = self.conversations.get(&id).map(|direct| direct.row.last_seq);

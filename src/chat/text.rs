@@ -87,7 +87,7 @@ pub fn literal(text: &str) -> String {
     escaped(&text, |out, c| out.extend(c.escape_unicode())).into_owned()
 }
 
-/// Copies `text`, and has `escape` write the characters that are unsafe to display.
+/// Copies `text`, and calls `escape` for each character that is unsafe to display.
 fn escaped(text: &str, escape: impl Fn(&mut String, char)) -> Cow<'_, str> {
     let mut out = String::new();
     let mut copied = 0;

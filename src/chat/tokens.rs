@@ -1,6 +1,6 @@
 //! Devices that are created with their token instead of by a login: for bots, webhooks and IRC.
 
-use super::account::changed;
+use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{AddToken, Requester};
 use super::ids::DeviceId;
@@ -9,19 +9,21 @@ use super::state::{Device, State};
 use super::write::{self, Token};
 use std::collections::BTreeMap;
 
-/// Longest label of a token: it must fit into a table column.
+/// Maximum length of a token's label, which must fit into a table column.
 pub const LABEL_BYTES: usize = 64;
-/// Most valid tokens of one user. Creating one costs no password check, so nothing else bounds them.
+/// Maximum number of valid tokens per user. Creating one costs no password check, so nothing else
+/// bounds them.
 pub const USER_TOKENS: usize = 256;
-/// Most tokens that a user creates in all. The row of a revoked one stays in the state.
+/// Maximum number of tokens that a user can ever create, because rows of revoked ones stay in the
+/// state.
 const USER_TOKENS_EVER: usize = 4096;
 
 impl State {
-    /// The result of a command as far as the state shows it; `None` while it can still be applied.
+    /// The command's result, derived from the state; `None` while it can still be applied.
     #[must_use]
     pub fn token_outcome(&self, add: &AddToken) -> Option<Result<(), Refusal>> {
         match self.device(add.device).map(|known| &known.row) {
-            // A late copy does not bring a revoked token back.
+            // A delayed duplicate of the command must not restore a revoked token.
             Some(row) if row.user == add.user && row.token_hash == add.token_hash => Some(Ok(())),
             Some(_) => Some(Err(Refusal::DeviceTaken)),
             None => self.check_token(add).err().map(Err),
@@ -60,9 +62,9 @@ impl State {
     pub(super) fn add_token(&mut self, changes: &mut Changes, add: &AddToken) {
         let outcome = self.token_outcome(add);
         match add.by {
-            Requester::User { by, .. } if self.is_over(by) => return,
+            Requester::User { by, .. } if self.is_superseded(by) => return,
             Requester::User { by, .. } => {
-                changed(changes, by, add.change, outcome.unwrap_or(Ok(())))
+                emit_change_result(changes, by, add.change, outcome.unwrap_or(Ok(())))
             }
             Requester::Operator => {}
         }
@@ -73,7 +75,7 @@ impl State {
                 seen_at_ms: 0,
                 revoked: false,
                 token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new() })),
-                ..write::Device::elsewhere(add.device, add.user, self.meta.last_at_ms)
+                ..write::Device::without_login(add.device, add.user, self.meta.last_at_ms)
             };
             self.insert_device(changes, row);
         }

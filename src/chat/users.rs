@@ -31,18 +31,18 @@ impl State {
         }
     }
 
-    /// Fails until all servers know [`AccountCommand`]. None may be proposed before: it would stop
-    /// the older ones.
+    /// Fails until all servers support [`AccountCommand`]. Proposing one earlier would stop the
+    /// older servers.
     pub const fn check_admin_format(&self) -> Result<(), Refusal> {
         if self.meta.format < ADMIN_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }
 
-    /// This cluster's users and bots, in order of their names. Deleted ones have no name.
+    /// This cluster's users and bots, in order of their names. Excludes deleted users.
     pub fn local_users(&self) -> impl Iterator<Item = &User> {
         self.names.values().filter_map(|id| self.users.get(id))
     }
 
-    /// Whether the user may give administrators' commands now.
+    /// Whether the user may run admin commands now.
     #[must_use]
     pub fn is_operator(&self, user: UserId) -> bool {
         self.user(user).is_some_and(|user| user.account.operator && user.is_active())
@@ -87,7 +87,7 @@ impl State {
         self.links().find(|link| link.is_open() && link.features & KNOWS_RENAMES == 0)
     }
 
-    /// The result of a change as far as the state shows it; `None` while it can still be applied.
+    /// The change's result, derived from the state; `None` while it can still be applied.
     #[must_use]
     pub fn user_change_outcome(&self, order: &ChangeUser) -> Option<Result<(), Refusal>> {
         if self.user(order.user).is_some_and(|user| self.has_effect_of(user, &order.action)) {
@@ -163,14 +163,14 @@ impl State {
                 let Ok(name) = self.free_name(name) else { return };
                 self.log_out(changes, id);
                 self.export_user(changes, id, Some(&name));
-                self.tell_rooms_of(changes, id);
+                self.refresh_member_lists(changes, id);
                 user.name = name;
             }
             UserAction::ResetPassword { password_hash, keep_devices } => {
                 user.password_hash.clone_from(password_hash);
                 user.passwords += 1;
                 if !keep_devices {
-                    // Whoever knew the password may have made tokens with it, but no hooks.
+                    // Anyone who knew the old password could have created tokens, but not hooks.
                     let logins = self.devices_of(id).filter(|known| known.row.hook().is_none());
                     let logins: Vec<_> = logins.map(|known| known.row.id).collect();
                     logins.into_iter().for_each(|device| self.revoke(changes, device));
@@ -189,7 +189,7 @@ impl State {
             if self.is_local(old.id) {
                 self.names.remove(&old.name);
             } else {
-                self.away.remove(&(old.id.cluster, old.name));
+                self.remote_names.remove(&(old.id.cluster, old.name));
             }
         }
         changes.users.insert(user.id);
@@ -201,7 +201,7 @@ impl State {
         if user.has_name() && self.is_local(user.id) {
             self.names.insert(user.name.clone(), user.id);
         } else if user.has_name() {
-            self.away.insert((user.id.cluster, user.name.clone()), user.id);
+            self.remote_names.insert((user.id.cluster, user.name.clone()), user.id);
         }
         self.users.insert(user.id, user);
     }
@@ -210,8 +210,8 @@ impl State {
         self.devices_of(user).map(|device| device.row.id).collect()
     }
 
-    /// Ends all sessions of a user. Tokens for bots, hooks and IRC stay, since no password could
-    /// bring them back.
+    /// Ends all sessions of a user. Tokens for bots, hooks and IRC are not revoked, since a login
+    /// with the password could not restore them.
     fn log_out(&mut self, changes: &mut Changes, user: UserId) {
         for id in self.device_ids(user) {
             if self.device(id).is_some_and(|known| known.row.token.is_some()) {
@@ -233,9 +233,9 @@ impl State {
         }
     }
 
-    /// Removes a user from all rooms, which get other owners if they need to.
+    /// Removes a user from all rooms, and appoints new owners where needed.
     pub(super) fn leave_all_rooms(&mut self, changes: &mut Changes, user: UserId) {
-        // Made of the log's time, so that no earlier change of a role has this ID.
+        // Derived from the log time, so that no earlier role change has this ID.
         let change = ChangeId(u128::from(self.meta.last_at_ms).to_be_bytes());
         let author = Author { user: None, change };
         let listed = self.memberships.get(&user).into_iter().flatten().copied();
@@ -246,7 +246,7 @@ impl State {
     }
 
     /// Makes the sessions in a user's rooms list the members again.
-    pub(super) fn tell_rooms_of(&self, changes: &mut Changes, user: UserId) {
+    pub(super) fn refresh_member_lists(&self, changes: &mut Changes, user: UserId) {
         let listed = self.memberships.get(&user).into_iter().flatten().copied();
         let rooms = listed.filter(|id| self.rooms.contains_key(id));
         changes.events.extend(rooms.map(|room| Event::RoleChanged { room, user }));

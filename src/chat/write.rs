@@ -90,8 +90,8 @@ pub struct Invitation {
     pub code_hash: [u8; 32],
     /// Log time from which the invitation is invalid, in milliseconds of UNIX time.
     pub expires_at_ms: u64,
-    /// A used invitation stays until it expires, so that a late copy of the command that created it
-    /// cannot create it again.
+    /// A used invitation stays until it expires, so that a delayed duplicate of its `Invite` cannot
+    /// create it again.
     pub used: bool,
 }
 
@@ -144,7 +144,7 @@ impl User {
         self.account.status == UserStatus::Active
     }
 
-    /// False if the name is only a placeholder, by which nobody finds the user.
+    /// False if the name is a placeholder, which lookups do not find.
     #[must_use]
     pub const fn has_name(&self) -> bool {
         matches!(self.account.status, UserStatus::Active | UserStatus::Disabled)
@@ -158,18 +158,18 @@ impl User {
     }
 }
 
-/// The part of a user's row that is at its default before [`super::state::ADMIN_FORMAT`].
+/// The administrative part of a user's row. All defaults before [`super::state::ADMIN_FORMAT`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
     pub status: UserStatus,
-    /// A program, which an administrator has added.
+    /// The account is for a program, and was added by an administrator.
     pub bot: bool,
-    /// May give administrators' commands.
+    /// May run admin commands.
     pub operator: bool,
     /// Number of changes by administrators, so that a repeated one is not applied over a later one.
     pub version: u64,
-    /// Up to when the user has read, in milliseconds of UNIX time, as IRC clients have said it. The
-    /// one that moved last is at the end.
+    /// Per conversation, the time up to which the user has read, as reported by IRC clients, in
+    /// milliseconds of UNIX time. The most recently updated entry is last.
     pub read_times: Vec<(ConversationId, u64)>,
 }
 
@@ -179,14 +179,15 @@ pub enum UserStatus {
     Active,
     Disabled,
     Deleted,
-    /// A user of another cluster whose name went to somebody else. The new one is not known yet.
+    /// A user of another cluster whose name now belongs to another user. Their new name is not
+    /// known yet.
     Renamed,
 }
 
 impl UserStatus {
     pub const ALL: [Self; 4] = [Self::Active, Self::Disabled, Self::Deleted, Self::Renamed];
 
-    /// The word in output and documents.
+    /// The status as written in output and database documents.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -229,7 +230,7 @@ pub struct Device {
 pub struct Token {
     /// One line of at most [`super::tokens::LABEL_BYTES`].
     pub label: String,
-    /// An IRC client with this token is not sent what it has missed.
+    /// An IRC client with this token gets no replay of missed messages.
     pub no_replay: bool,
     /// Set for a webhook, which only posts into this room and cannot log in.
     pub hook: Option<ConversationId>,
@@ -262,9 +263,10 @@ impl Device {
         self.token.as_ref().map_or("", |token| &token.label)
     }
 
-    /// A device of a user of another cluster. It is revoked, because it never logs in here.
+    /// A device that cannot log in, such as one of a user of another cluster: it is revoked, and
+    /// has no token and no key.
     #[must_use]
-    pub fn elsewhere(id: DeviceId, user: UserId, at_ms: u64) -> Self {
+    pub fn without_login(id: DeviceId, user: UserId, at_ms: u64) -> Self {
         Self {
             id,
             user,
@@ -301,7 +303,7 @@ pub struct Conversation {
     /// deletions and reactions do not count.
     pub last_at_ms: u64,
     /// In a conversation with a user of another cluster: the messages that their recipient has not
-    /// read, in order of seq; at most [`crate::limits::UNSEEN_RUNS`] stretches.
+    /// read, in order of seq; at most [`crate::limits::UNSEEN_RUNS`] runs.
     pub trail: Vec<UnseenRun>,
     pub space: HistorySpace,
 }
@@ -310,7 +312,8 @@ pub struct Conversation {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Room {
     pub id: ConversationId,
-    /// Unique. `None` once the room has ended: nobody ever wrote there, and the last member left.
+    /// Unique. `None` once the room has ended: its last member left before anybody wrote, or it is
+    /// a copy that is no longer shared.
     pub name: Option<RoomName>,
     /// The change that created the room, so that a repeated one finds it.
     pub created_by: ChangeId,
@@ -320,13 +323,13 @@ pub struct Room {
     pub private: bool,
     /// Only moderators and owners may write.
     pub moderated: bool,
-    /// New users are members at once.
+    /// New users join automatically.
     pub default: bool,
     /// Nobody may write or join.
     pub archived: bool,
     /// All members may set the topic, not only moderators.
     pub open_topic: bool,
-    /// New members see the history from this seq on; `None`: only from their joining on.
+    /// New members see the history from this seq on; `None`: only messages after they joined.
     pub shared_from: Option<u64>,
     /// Number of changes of the fields above, so that a repeated change is not applied over a later
     /// one.
@@ -338,14 +341,14 @@ pub struct Room {
     /// Number of notes: joins, topics and other changes, which are in the history but never count
     /// as unread. Here and below, this includes edits, deletions and reactions.
     pub notes: u64,
-    /// Seqs at which the last notes begin and end: in turn a note after a message, and a message
-    /// after a note. At most [`crate::limits::ROOM_NOTES`].
+    /// Boundaries of the latest runs of notes, alternating: the seq of a run's first note, then
+    /// that of the message after the run. At most [`crate::limits::ROOM_NOTES`].
     pub recent_notes: Vec<u64>,
     /// Seqs of the last messages that mention everybody, at most [`crate::limits::ROOM_MENTIONS`].
     pub all_mentions: Vec<u64>,
     /// Other clusters that have a copy of the room.
     pub shared: Vec<LinkNumber>,
-    /// Set if this is such a copy.
+    /// Set if this is a copy of another cluster's room.
     pub original: Option<OriginalRoom>,
     /// Milliseconds of UNIX time; 0 in copies, and in rooms from earlier formats.
     pub created_at_ms: u64,
@@ -370,7 +373,7 @@ pub struct OriginalRoom {
 pub enum RoomRole {
     /// Barred from joining until a moderator allows it again.
     Banned,
-    /// Has left, or was never there.
+    /// Has left, or never joined.
     #[default]
     None,
     Invited,
@@ -417,8 +420,8 @@ pub struct RoomMember {
     pub notes_read: u64,
     /// Seqs of unread messages that mention them, at most [`crate::limits::ROOM_MENTIONS`].
     pub mentions: Box<[u64]>,
-    /// The last two changes of their role, the latest first, so that a late copy of one is not
-    /// applied over the other. All zero: none.
+    /// The last two changes of their role, the latest first, so that a delayed duplicate of one
+    /// cannot undo the other. All zero: none.
     pub changes: [ChangeId; 2],
 }
 
@@ -437,13 +440,14 @@ pub struct Mark {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sent {
     pub device: DeviceId,
-    /// The group in which the numbers count.
+    /// The Raft group to which the send numbers belong.
     pub group: Group,
     /// Every number up to this one has an outcome.
     pub last_number: u64,
     /// Refused numbers that the device has not confirmed yet, in order; at most `limits::REFUSALS`.
     pub refusals: Vec<(u64, Refusal)>,
-    /// Messages that the cluster owning their room has not placed; at most `limits::UNPLACED`.
+    /// Messages for other clusters' rooms that the owner has not posted yet, or has refused; at
+    /// most `limits::UNPLACED`.
     pub unplaced: Vec<Unplaced>,
     pub space: DeviceSpace,
 }
@@ -466,7 +470,7 @@ pub struct Unplaced {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SentIndex {
     pub device: DeviceId,
-    /// The group in which the numbers count.
+    /// The Raft group to which the send numbers belong.
     pub group: Group,
     pub first_number: u64,
     /// Part of the row's key.

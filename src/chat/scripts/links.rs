@@ -75,14 +75,14 @@ pub(crate) fn first(rng: &mut StdRng) -> Vec<Command> {
     let mut all = Vec::new();
     for (cluster, key, name) in [OTHERS[0], OTHERS[2]] {
         if rng.random_bool(0.8) {
-            all.push(Command::ObserveCluster(hear(rng, cluster, key, name)));
+            all.push(Command::ObserveCluster(observation(rng, cluster, key, name)));
             all.push(Command::Trust(TrustCluster { cluster, key, alias: name.to_owned() }));
         }
     }
     all
 }
 
-fn hear(rng: &mut StdRng, cluster: ClusterId, key: [u8; 32], name: &str) -> ObserveCluster {
+fn observation(rng: &mut StdRng, cluster: ClusterId, key: [u8; 32], name: &str) -> ObserveCluster {
     let address = format!("192.0.2.{}:7101", rng.random_range(1..5));
     ObserveCluster { cluster, name: name.to_owned(), key, address }
 }
@@ -92,7 +92,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> Command {
     let (cluster, key, name) = other(rng);
     let key = if rng.random_bool(0.9) { key } else { [9; 32] };
     match rng.random_range(0..30) {
-        0..3 => Command::ObserveCluster(hear(rng, cluster, key, name)),
+        0..3 => Command::ObserveCluster(observation(rng, cluster, key, name)),
         3 => {
             let heard_ms = state.link(cluster).map_or(0, |link| link.heard_ms);
             Command::Forget { cluster, heard_ms: heard_ms + rng.random_range(0..2) }
@@ -181,7 +181,7 @@ pub(crate) fn export(rng: &mut StdRng, state: &State, link: &Link) -> Export {
     })
 }
 
-/// News of a room that one of the two clusters owns, which mostly follow the rules.
+/// An update, mostly valid, of a room that one of the two clusters owns.
 fn news(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) -> RoomExport {
     let original = ConversationId::new(0, rng.random_range(1..3));
     let own = state.rooms.keys().copied().choose(rng).unwrap_or(original);
@@ -247,7 +247,7 @@ fn run(rng: &mut StdRng, state: &State, sender: UserId) -> Run {
     }
 }
 
-/// A message that a reader may have reached.
+/// A random message for a read marker to refer to.
 fn place(
     rng: &mut StdRng,
     state: &State,

@@ -1,4 +1,4 @@
-//! Random changes of rooms: by members, strangers and administrators, and by sessions that are over.
+//! Random changes of rooms: by members, non-members, administrators and stale sessions.
 
 use super::{conversation, links, session, user};
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};

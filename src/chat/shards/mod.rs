@@ -11,20 +11,20 @@ use super::state::{SHARDS_FORMAT, State};
 /// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShardMap {
-    /// Number of plans. A command that was made for an earlier one has no effect.
+    /// Raised by each plan. A command that was made for an earlier plan has no effect.
     pub version: u64,
-    /// The setting; see [`ShardMap::needed_copies`].
+    /// The configured number of copies; see [`ShardMap::needed_copies`].
     pub copies: u32,
     /// In order of their Raft IDs. Empty: the history is not sharded, every server has all of it.
     pub servers: Vec<Holder>,
-    /// Slots of which all copies were lost once. Messages from before may be missing in them.
+    /// Slots that have lost all their copies at some point, and may lack older messages.
     pub incomplete: Slots,
 }
 
 /// A server's part of the history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Holder {
-    /// Names the data directory: an emptied server has another one, and holds nothing.
+    /// Identifies the data directory: an emptied server gets a new Raft ID, and holds nothing.
     pub raft_id: u64,
     pub capacity: u32,
     /// The server has been down for so long that others take over its slots.
@@ -32,20 +32,20 @@ pub struct Holder {
     /// The server is about to be removed, and hands its slots over until this log time, in
     /// milliseconds of UNIX time. 0: it stays.
     pub leaving_until_ms: u64,
-    /// Slots that it shall hold.
+    /// Slots that the plan assigns to it.
     pub wanted: Slots,
-    /// Slots of which it has every message that it has applied.
+    /// Slots for which it has every message up to its applied index.
     pub held: Slots,
 }
 
 /// No effect before [`SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShardCommand {
-    /// Replaces the servers. Their `held` counts only while the history is not sharded yet.
+    /// Replaces the servers. Their `held` is used only while the history is not sharded yet.
     Plan { version: u64, copies: u32, servers: Vec<Holder> },
     /// A server has durably copied these slots.
     Hold { version: u64, raft_id: u64, slots: Slots },
-    /// Gives up the surplus copies of these slots.
+    /// Drops the surplus copies of these slots.
     Release { version: u64, slots: Slots },
     /// Sets [`Holder::leaving_until_ms`].
     Leave { raft_id: u64, until_ms: u64 },
@@ -83,7 +83,8 @@ impl ShardMap {
         self.servers.iter().filter(move |server| server.held.contains(slot))
     }
 
-    /// The setting, or fewer if fewer servers keep history. Servers that are down count.
+    /// The configured number of copies, or fewer if fewer servers keep history. Servers that are
+    /// down count.
     #[must_use]
     pub fn needed_copies(&self) -> usize {
         let keeps = |server: &&Holder| {
@@ -92,7 +93,8 @@ impl ShardMap {
         self.servers.iter().filter(keeps).count().min(self.copies as usize).max(1)
     }
 
-    /// The slots that have surplus copies, and all planned ones on servers that are `up`.
+    /// The slots whose surplus copies can be dropped: all their planned copies are complete, and on
+    /// servers that are `up`.
     #[must_use]
     pub fn releasable(&self, up: impl Fn(u64) -> bool) -> Slots {
         let (mut surplus, mut waiting) = (Slots::NONE, Slots::NONE);
@@ -105,7 +107,7 @@ impl ShardMap {
         (surplus - waiting).iter().filter(|slot| planned(*slot) >= needed).collect()
     }
 
-    /// Ends the sharding for a restore, which has these slots and no log.
+    /// Ends the sharding for a restore without a log. Slots outside `held` become incomplete.
     pub fn collapse(&mut self, held: Slots) {
         self.incomplete |= !held;
         self.servers.clear();
@@ -169,10 +171,10 @@ impl ShardMap {
         let lost = servers.iter().fold(Slots::ALL, |lost, server| lost - server.held);
         for slot in lost.iter() {
             // A server that was copying the slot has its newest messages.
-            let heir = servers.iter_mut().max_by_key(|server| {
+            let new_holder = servers.iter_mut().max_by_key(|server| {
                 (self.kept_by(server.raft_id).contains(slot), server.wanted.contains(slot))
             });
-            heir.into_iter().for_each(|heir| heir.held.set(slot, true));
+            new_holder.into_iter().for_each(|new_holder| new_holder.held.set(slot, true));
         }
         let (version, incomplete) = (self.version.wrapping_add(1), self.incomplete | lost);
         *self = Self { version, copies, servers, incomplete };

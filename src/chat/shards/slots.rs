@@ -7,10 +7,10 @@ use std::ops::{BitAnd, BitOr, BitOrAssign, Not, Sub};
 /// does not grow with the history.
 pub type Slot = u8;
 
-/// Enough that a server's share is met to 0.4 % of the history. Part of the format.
+/// Enough to size a server's share in steps of 0.4 % of the history. Part of the format.
 pub const SLOTS: usize = 256;
-/// Consecutive messages of a conversation that lie in one slot. A stored row that crosses a border
-/// is kept for both slots, so a range is much longer than a row. Part of the format.
+/// Consecutive messages of a conversation that lie in one slot. A stored row that crosses a
+/// boundary is kept for both slots, so a range is much longer than a row. Part of the format.
 pub const RANGE_MESSAGES: u64 = 16_384;
 /// Odd, so that any 256 consecutive conversations begin in different slots.
 const STRIDE: u64 = 157;
@@ -30,7 +30,7 @@ pub const fn range_of(seq: u64) -> (u64, u64) {
     (before + 1, before.saturating_add(RANGE_MESSAGES))
 }
 
-/// Splits `from..=to` at the borders of the ranges.
+/// Splits `from..=to` at range boundaries.
 pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
     let starts = std::iter::successors(Some(from), |seq| range_of(*seq).1.checked_add(1));
     starts.take_while(move |seq| *seq <= to).map(move |seq| (seq, range_of(seq).1.min(to)))

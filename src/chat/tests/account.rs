@@ -101,7 +101,7 @@ fn another_password_revokes_all_other_devices_unless_they_are_kept() {
     assert!(!state.device(device(1)).unwrap().row.revoked, "the one that asked stays");
     assert!(!state.device(device(2)).unwrap().row.revoked, "bob's");
     assert_eq!(state.user(user(1)).unwrap().password_hash, "new");
-    // A repeat, after a device came back with the new password: that device stays.
+    // A repeat, after a device logged in with the new password: that device stays.
     state.apply(0, &[add(1, 11, 2, 2)]);
     let events = state.apply(0, &[set("new", 1, false)]).events;
     assert_eq!((result(&events), revoked(&events)), (Some(Ok(())), vec![]));

@@ -89,7 +89,7 @@ fn a_change_does_not_make_a_conversation_the_latest() {
     assert!(after > before);
 }
 
-/// Servers that do not know the format yet take such a body for a message.
+/// Servers without support for the format treat such a body as an ordinary message.
 #[test]
 fn before_the_format_a_change_is_a_message_as_any_other() {
     let mut state = at(ROOMS_FORMAT);

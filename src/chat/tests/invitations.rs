@@ -51,7 +51,7 @@ fn an_invitation_lets_one_user_in() {
     state.apply(2_000, &[invitation(7, 9_000), invitation(7, 9_000)]);
     assert_eq!(state.meta().invitations.len(), 1, "a repeat is no second one");
     assert_eq!(result(&mut state, 3_000, register(1, Some(7))), Ok(1));
-    // A late copy of the command that created the invitation does not create it again.
+    // A delayed duplicate of the command that created the invitation does not create it again.
     state.apply(3_000, &[invitation(7, 9_000)]);
     assert_eq!(state.meta().invitations.iter().map(|i| i.used).collect::<Vec<_>>(), [true]);
     // The same registration again, as after a lost answer, and another user with the same code.

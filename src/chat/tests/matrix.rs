@@ -70,19 +70,17 @@ fn actors() -> [Actor; 7] {
 
 /// The effect of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Does {
-    /// Changes the state.
-    It,
+enum Effect {
+    Changes,
     /// Changes nothing and emits no event.
     Nothing,
-    /// Is refused.
-    Not(Refusal),
+    Refused(Refusal),
 }
 
 /// The rows of the table: kinds of commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Row {
-    Found,
+    InitCluster,
     Register,
     AddDevice,
     Attach,
@@ -95,7 +93,7 @@ enum Row {
     SetFormat,
     ChangeRoom,
     Recover,
-    Hear,
+    ObserveCluster,
     Import,
     Account,
     Space,
@@ -104,7 +102,7 @@ enum Row {
 /// The next row. Does not compile if a row is missing.
 fn after(row: Row) -> Option<Row> {
     Some(match row {
-        Row::Found => Row::Register,
+        Row::InitCluster => Row::Register,
         Row::Register => Row::AddDevice,
         Row::AddDevice => Row::Attach,
         Row::Attach => Row::RemoveDevice,
@@ -116,8 +114,8 @@ fn after(row: Row) -> Option<Row> {
         Row::Marks => Row::SetFormat,
         Row::SetFormat => Row::ChangeRoom,
         Row::ChangeRoom => Row::Recover,
-        Row::Recover => Row::Hear,
-        Row::Hear => Row::Import,
+        Row::Recover => Row::ObserveCluster,
+        Row::ObserveCluster => Row::Import,
         Row::Import => Row::Account,
         Row::Account => Row::Space,
         Row::Space => return None,
@@ -127,7 +125,7 @@ fn after(row: Row) -> Option<Row> {
 /// The row of a command. Does not compile if a command has none.
 fn row(command: &Command) -> Row {
     match command {
-        Command::InitCluster { .. } => Row::Found,
+        Command::InitCluster { .. } => Row::InitCluster,
         Command::Register(_) => Row::Register,
         Command::AddDevice(_) => Row::AddDevice,
         Command::Attach(_) => Row::Attach,
@@ -142,8 +140,8 @@ fn row(command: &Command) -> Row {
         Command::Account(_) => Row::Account,
         Command::Space(_) | Command::Shards(_) => Row::Space,
         Command::Recover { .. } => Row::Recover,
-        Command::ObserveCluster(_) => Row::Hear,
-        // All about an unknown cluster.
+        Command::ObserveCluster(_) => Row::ObserveCluster,
+        // These all refer to an unknown cluster.
         Command::Forget { .. }
         | Command::Trust(_)
         | Command::Distrust { .. }
@@ -157,43 +155,45 @@ fn row(command: &Command) -> Row {
 }
 
 /// The permissions in a row, by column.
-fn expected(row: Row) -> [Does; 7] {
-    use Does::{It, Not, Nothing};
-    let all = |does| [does; 7];
-    let (taken, unknown) = (Not(DeviceTaken), Not(UnknownDevice));
+fn expected(row: Row) -> [Effect; 7] {
+    use Effect::{Changes, Nothing, Refused};
+    let all = |effect| [effect; 7];
+    let (taken, unknown) = (Refused(DeviceTaken), Refused(UnknownDevice));
     match row {
         // Proposed by servers; no client can cause them.
-        Row::Found | Row::SetFormat => all(Nothing),
-        Row::Recover | Row::Hear => all(It),
+        Row::InitCluster | Row::SetFormat => all(Nothing),
+        Row::Recover | Row::ObserveCluster => all(Changes),
         Row::Import => all(Nothing),
         // Proposed by administrators, on the server's own machine.
-        Row::SetRegistration | Row::Invite | Row::Space => all(It),
+        Row::SetRegistration | Row::Invite | Row::Space => all(Changes),
         // Adds a token for Alice.
-        Row::Account => [unknown, unknown, Nothing, unknown, It, unknown, unknown],
+        Row::Account => [unknown, unknown, Nothing, unknown, Changes, unknown, unknown],
         // With a new name and the actor's device.
-        Row::Register => [It, taken, taken, taken, taken, taken, taken],
+        Row::Register => [Changes, taken, taken, taken, taken, taken, taken],
         // Proposed after the password was verified, which brings a revoked device back.
-        Row::AddDevice => [It, It, Not(Overtaken), It, It, It, taken],
+        Row::AddDevice => [Changes, Changes, Refused(Overtaken), Changes, Changes, Changes, taken],
         Row::Attach => {
-            let wrong = Not(Refusal::BadCredentials);
-            [unknown, unknown, Not(Overtaken), It, It, It, wrong]
+            let wrong = Refused(Refusal::BadCredentials);
+            [unknown, unknown, Refused(Overtaken), Changes, Changes, Changes, wrong]
         }
         // Removes another device of Alice's.
         Row::RemoveDevice => {
-            let other = Not(NoSuchDevice);
-            [unknown, unknown, Nothing, other, It, other, unknown]
+            let other = Refused(NoSuchDevice);
+            [unknown, unknown, Nothing, other, Changes, other, unknown]
         }
         // Each user changes their own password.
-        Row::SetPassword => [unknown, unknown, Nothing, It, It, It, unknown],
+        Row::SetPassword => [unknown, unknown, Nothing, Changes, Changes, Changes, unknown],
         // Sends to the conversation of Alice and Bob.
-        Row::Send => [unknown, Nothing, Nothing, Not(NotMember), It, It, Not(NotMember)],
+        Row::Send => {
+            [unknown, Nothing, Nothing, Refused(NotMember), Changes, Changes, Refused(NotMember)]
+        }
         // Sets the topic of Alice's room.
         Row::ChangeRoom => {
-            [unknown, unknown, Nothing, Not(NotAllowed), It, Not(NotAllowed), unknown]
+            [unknown, unknown, Nothing, Refused(NotAllowed), Changes, Refused(NotAllowed), unknown]
         }
         // Markers belong to a user, not to a device, and only move forward. The session has checked
         // the device and filled in its user before it proposes them.
-        Row::Marks => [It, It, It, Nothing, It, It, It],
+        Row::Marks => [Changes, Changes, Changes, Nothing, Changes, Changes, Changes],
     }
 }
 
@@ -203,7 +203,7 @@ fn command(row: Row, actor: Actor) -> Command {
     let (by, change) = (SessionRef { device: own, epoch }, ChangeId([1; 16]));
     let (session, device_key) = (LoginId([200; 16]), Bytes::new());
     match row {
-        Row::Found => Command::InitCluster { cluster: CLUSTER, name: "east".to_owned() },
+        Row::InitCluster => Command::InitCluster { cluster: CLUSTER, name: "east".to_owned() },
         Row::Register => {
             let (name, password_hash, invite) = ("dave".to_owned(), String::new(), None);
             Command::Register(Register {
@@ -258,7 +258,7 @@ fn command(row: Row, actor: Actor) -> Command {
         Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),
         Row::SetFormat => Command::SetFormat(FORMAT),
         Row::ChangeRoom => set_topic(Requester::User { user, by }, change),
-        Row::Hear => observe_east(),
+        Row::ObserveCluster => observe_east(),
         Row::Import => {
             let (generation, first, before) = (1, 1, [0; 32]);
             Command::Import(Import { cluster: EAST, generation, first, before, items: vec![] })
@@ -346,30 +346,30 @@ fn refusal(event: &Event) -> Option<Refusal> {
     }
 }
 
-fn does(command: &Command) -> Does {
+fn effect_of(command: &Command) -> Effect {
     let mut state = state();
     let mut before = state.clone();
     let events = state.apply(0, std::slice::from_ref(command)).events;
     if let Some(refusal) = events.iter().find_map(refusal) {
-        return Does::Not(refusal);
+        return Effect::Refused(refusal);
     }
     before.meta.last_at_ms = state.meta.last_at_ms;
     match (state == before, events.is_empty()) {
-        (false, _) => Does::It,
-        (true, true) => Does::Nothing,
-        (true, false) => panic!("{command:?} changed nothing and was told: {events:?}"),
+        (false, _) => Effect::Changes,
+        (true, true) => Effect::Nothing,
+        (true, false) => panic!("{command:?} changed nothing but emitted events: {events:?}"),
     }
 }
 
 #[test]
 fn everybody_may_do_what_the_table_says_and_nothing_else() {
-    let mut next = Some(Row::Found);
+    let mut next = Some(Row::InitCluster);
     let mut wrong = Vec::new();
     while let Some(current) = next {
         for ((actor, column), wanted) in actors().into_iter().zip(COLUMNS).zip(expected(current)) {
             let command = command(current, actor);
             assert_eq!(row(&command), current);
-            let found = does(&command);
+            let found = effect_of(&command);
             if found != wanted {
                 wrong.push(format!("{current:?} by {column}: {found:?}, not {wanted:?}"));
             }

@@ -185,13 +185,13 @@ fn founded() -> Entry {
 
 /// All outcomes by device and number, and all messages by conversation and seq.
 #[derive(Default)]
-struct Seen {
+struct Recorded {
     outcomes: BTreeMap<(DeviceId, u64), Outcome>,
     posted: BTreeMap<(ConversationId, u64), (DeviceId, u64, Body)>,
     index: Vec<SentIndex>,
 }
 
-impl Seen {
+impl Recorded {
     fn take(&mut self, applied: super::changes::Applied) {
         for event in applied.events {
             if let Event::Outcome { device, first_number, count, outcome, .. } = event {
@@ -237,7 +237,7 @@ impl Seen {
 
 /// Applies repeated, overlapping and reordered sends, as lost acknowledgements and simultaneous
 /// sessions on two servers cause them.
-fn storm(rng: &mut StdRng, state: &mut State, senders: &[Sender], seen: &mut Seen) {
+fn send_unreliably(rng: &mut StdRng, state: &mut State, senders: &[Sender], seen: &mut Recorded) {
     let mut commands = Vec::new();
     for sender in senders {
         let total = sender.messages.len() as u64;
@@ -257,7 +257,7 @@ fn storm(rng: &mut StdRng, state: &mut State, senders: &[Sender], seen: &mut See
 }
 
 /// Each device asks for its next number and sends from there.
-fn finish(state: &mut State, senders: &[Sender], seen: &mut Seen) {
+fn finish(state: &mut State, senders: &[Sender], seen: &mut Recorded) {
     for sender in senders {
         let total = sender.messages.len() as u64;
         for _ in 0..=total {
@@ -275,18 +275,18 @@ fn finish(state: &mut State, senders: &[Sender], seen: &mut Seen) {
 #[test]
 fn any_mix_of_sends_gives_each_number_one_outcome_in_order() {
     seeds(200, |rng| {
-        let (mut state, mut seen) = (State::default(), Seen::default());
+        let (mut state, mut seen) = (State::default(), Recorded::default());
         let (at_ms, commands) = founded();
         state.apply(at_ms, &commands);
         let senders: Vec<_> = (1..4).map(|number| Sender::new(rng, number)).collect();
-        storm(rng, &mut state, &senders, &mut seen);
+        send_unreliably(rng, &mut state, &senders, &mut seen);
         finish(&mut state, &senders, &mut seen);
-        storm(rng, &mut state, &senders, &mut seen);
+        send_unreliably(rng, &mut state, &senders, &mut seen);
         check(&state, &senders, &seen);
     });
 }
 
-fn check(state: &State, senders: &[Sender], seen: &Seen) {
+fn check(state: &State, senders: &[Sender], seen: &Recorded) {
     let mut committed = 0;
     for sender in senders {
         let mut last_seq = BTreeMap::new();

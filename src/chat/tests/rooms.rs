@@ -26,24 +26,24 @@ use std::slice;
 
 /// Users 1 to 5, each with the device of the same number.
 const NAMES: [&str; 5] = ["alice", "bob", "carol", "dave", "erin"];
-/// Stands for an administrator among the users.
+/// The user number that means an administrator.
 const ADMIN: u64 = 0;
 
 /// A message in the history of a room.
-struct Line {
+struct HistoryEntry {
     /// It never counts as unread: a note, or a change of another message.
     is_quiet: bool,
     /// Later members may see it.
     is_shared: bool,
 }
 
-/// A state, and what a reader of the history finds.
+/// A state, and a reference model of its rooms' histories.
 #[derive(Default)]
 struct World {
     state: State,
     /// From seq 1 on.
-    lines: BTreeMap<ConversationId, Vec<Line>>,
-    /// The seqs that mention a user, who was there then.
+    lines: BTreeMap<ConversationId, Vec<HistoryEntry>>,
+    /// The seqs that mentioned a user while they were a member.
     mentions: BTreeMap<(ConversationId, UserId), BTreeSet<u64>>,
     authors: BTreeMap<MessageId, UserId>,
     changes: u128,
@@ -97,7 +97,10 @@ impl World {
         for (seq, body) in (run.first_seq..).zip(&run.bodies) {
             assert_eq!(seq, lines.len() as u64 + 1, "the seqs have a gap");
             let is_shared = room.row.shared_from.is_some_and(|from| from <= seq);
-            lines.push(Line { is_quiet: body.kind == KIND_NOTE || body.is_change(), is_shared });
+            lines.push(HistoryEntry {
+                is_quiet: body.kind == KIND_NOTE || body.is_change(),
+                is_shared,
+            });
             if body.kind == KIND_NOTE {
                 continue;
             }
@@ -145,7 +148,7 @@ impl World {
         let later = &self.lines[&room.row.id][usize::try_from(member.read).unwrap()..];
         let unread = later.iter().filter(|line| !line.is_quiet).count() as u64;
         let counted = room.unread(member);
-        // After very many changes between notes and messages, apply may count notes, too.
+        // If notes and messages alternate very often, apply may count notes, too.
         let changes = later.chunk_by(|a, b| a.is_quiet == b.is_quiet).count();
         let is_exact = changes < limits::ROOM_NOTES || unread == 0;
         assert!(counted == unread || (!is_exact && counted > unread), "{counted}, not {unread}");
@@ -257,7 +260,7 @@ fn send(state: &State, number: u8, room: ConversationId, bodies: Vec<Body>) -> C
     Command::Send(Send { device, epoch: 1, group: 0, first_number, confirmed, to, bodies })
 }
 
-/// A change of a room, messages in one, somebody who reads them, or a new user.
+/// A random room change, send, read marker or registration.
 fn command(rng: &mut StdRng, state: &State) -> Command {
     let room = state.rooms.keys().copied().choose(rng).unwrap_or_default();
     let number = rng.random_range(1..=NAMES.len() as u8);

@@ -27,7 +27,7 @@ impl World {
             let others = clusters.clone();
             for (_, other) in others.iter().enumerate().filter(|(n, _)| *n != at) {
                 clusters[at].trust(other);
-                (1..=USERS).for_each(|number| clusters[at].meet(other, number));
+                (1..=USERS).for_each(|number| clusters[at].add_remote_user(other, number));
             }
         }
         let flying = clusters.iter().map(|_| Vec::new()).collect();
@@ -63,7 +63,7 @@ impl World {
         }
     }
 
-    /// Carries exports of `other` to `at`, with all faults of the network and of servers.
+    /// Transfers exports of `other` to `at`, with all faults of the network and of servers.
     pub(super) fn carry(&mut self, at: usize, other: usize, rng: &mut StdRng) {
         match rng.random_range(0..10) {
             0..5 => {
@@ -73,7 +73,7 @@ impl World {
             }
             5..8 => self.deliver(at, rng),
             8 => self.clusters[at].restart(),
-            _ => self.trouble(at, other, rng),
+            _ => self.inject_fault(at, other, rng),
         }
     }
 
@@ -92,7 +92,7 @@ impl World {
     }
 
     /// Restarts the import from the first export, or loses the imports in transit.
-    fn trouble(&mut self, at: usize, other: usize, rng: &mut StdRng) {
+    fn inject_fault(&mut self, at: usize, other: usize, rng: &mut StdRng) {
         let cluster = self.clusters[other].id;
         let generation = self.clusters[at].link(&self.clusters[other]).imported.generation + 1;
         let why = crate::chat::link::Stop::RolledBack;
@@ -164,7 +164,7 @@ fn same_messages(one: &Cluster, two: &Cluster, from: UserId, to: UserId) {
 }
 
 /// The last messages of `writer` that the markers of `reader` cover: delivered and read.
-fn come_to(of: &Cluster, reader: UserId, writer: UserId) -> [Option<(DeviceId, u64)>; 2] {
+fn marked_messages(of: &Cluster, reader: UserId, writer: UserId) -> [Option<(DeviceId, u64)>; 2] {
     let Some(conversation) = of.state.direct(reader, writer) else { return [None; 2] };
     let mark = of.state.mark(conversation, reader);
     [mark.map_or(0, |m| m.delivered), mark.map_or(0, |m| m.read)].map(|upto| {
@@ -178,7 +178,8 @@ fn come_to(of: &Cluster, reader: UserId, writer: UserId) -> [Option<(DeviceId, u
 
 /// Checks that the writer's cluster shows the markers that the reader's cluster has.
 fn same_marks(readers: &Cluster, writers: &Cluster, reader: UserId, writer: UserId) {
-    let (has, shown) = (come_to(readers, reader, writer), come_to(writers, reader, writer));
+    let (has, shown) =
+        (marked_messages(readers, reader, writer), marked_messages(writers, reader, writer));
     assert_eq!(shown, has, "{reader} with the messages of {writer}");
 }
 
@@ -202,14 +203,14 @@ fn three_clusters_come_to_the_same_conversations() {
     });
 }
 
-/// More stretches than the trail holds. A message that was dropped counts as read once a later one
-/// does.
+/// More unread runs than the trail holds. A message that was dropped counts as read once a later
+/// one does.
 #[test]
 fn a_long_unread_conversation_keeps_a_short_trail() {
     let (mut west, mut east) = (Cluster::founded(1, 1), Cluster::founded(2, 1));
     west.trust(&east);
     east.trust(&west);
-    west.meet(&east, 1);
+    west.add_remote_user(&east, 1);
     let (alice, bob) = (west.user(1), east.user(1));
     let rounds = limits::UNSEEN_RUNS as u64 + 20;
     for n in 0..rounds {
@@ -233,32 +234,31 @@ fn a_long_unread_conversation_keeps_a_short_trail() {
     east.mark(bob, alice, last, last);
     west.pull_all(&east);
     same_marks(&east, &west, bob, alice);
-    assert_eq!(come_to(&west, bob, alice)[1], Some((device_of(1, 1), rounds)));
+    assert_eq!(marked_messages(&west, bob, alice)[1], Some((device_of(1, 1), rounds)));
     west.agrees();
     east.agrees();
 }
 
-/// A user who writes much does not displace the other one's last message from the trail.
+/// A busy sender does not displace the other one's last message from the trail.
 #[test]
 fn last_words_are_marked_however_much_the_reader_writes() {
     let (mut west, mut east) = (Cluster::founded(1, 2), Cluster::founded(2, 1));
     west.trust(&east);
     east.trust(&west);
-    west.meet(&east, 1);
-    east.meet(&west, 1);
+    west.add_remote_user(&east, 1);
+    east.add_remote_user(&west, 1);
     let (alice, bob) = (west.user(1), east.user(1));
     east.send(device_of(2, 1), alice, &["last words".to_owned()]);
     west.pull_all(&east);
     for n in 0..2 * limits::UNSEEN_RUNS {
-        // Messages to others in between leave gaps in the numbers, so that each needs its own
-        // stretch.
+        // Messages to others in between leave gaps in the numbers, so that each needs its own run.
         west.send(device_of(1, 1), bob, &[format!("to bob {n}")]);
         west.send(device_of(1, 1), west.user(2), &[format!("to another {n}")]);
     }
     east.pull_all(&west);
     west.mark(alice, bob, 1, 1);
     east.pull_all(&west);
-    assert_eq!(come_to(&east, alice, bob), [Some((device_of(2, 1), 1)); 2]);
+    assert_eq!(marked_messages(&east, alice, bob), [Some((device_of(2, 1), 1)); 2]);
     same_marks(&west, &east, alice, bob);
     let last = 2 * limits::UNSEEN_RUNS as u64 + 1;
     east.mark(bob, alice, last, last);

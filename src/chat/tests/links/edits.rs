@@ -16,7 +16,7 @@ fn linked(features: u64) -> (Cluster, Cluster) {
     east.apply(vec![Command::SetFormat(FORMAT)]);
     west.trust(&east);
     east.trust(&west);
-    west.meet(&east, 1);
+    west.add_remote_user(&east, 1);
     west.apply(vec![Command::SetLinkFeatures { cluster: east.id, features }]);
     (west, east)
 }
@@ -52,7 +52,7 @@ fn a_cluster_that_does_not_know_edits_gets_none() {
     assert_eq!(post(&mut west, bob, edit.clone()), Some(Refusal::NoEditsThere));
     let reply = Body::reply("again", message(&west, 1));
     assert_eq!(post(&mut west, bob, reply), None);
-    assert!(west.told.iter().flatten().all(|export| export.needs() & KNOWS_EDITS == 0));
+    assert!(west.exports.iter().flatten().all(|export| export.needs() & KNOWS_EDITS == 0));
     let (cluster, features) = (east.id, KNOWS_EDITS);
     west.apply(vec![Command::SetLinkFeatures { cluster, features }]);
     assert_eq!(post(&mut west, bob, edit), None);
@@ -96,12 +96,12 @@ fn deletion_before_the_pull_keeps_the_chain_intact() {
     for text in ["one", "secret", "three"] {
         assert_eq!(post(&mut west, bob, Body::text(text)), None);
     }
-    let told = west.told.iter_mut().find(|told| told.len() == 3).unwrap();
-    let hash = hash_of(&told[..2]);
-    let Export::Messages(messages) = &told[1] else { panic!("{told:?}") };
+    let exports = west.exports.iter_mut().find(|exports| exports.len() == 3).unwrap();
+    let hash = hash_of(&exports[..2]);
+    let Export::Messages(messages) = &exports[1] else { panic!("{exports:?}") };
     let bodies = messages.bodies.iter().map(Body::deleted).collect();
     let messages = Messages { bodies, ..messages.clone() };
-    told[1] = Export::Deleted { messages, hash };
+    exports[1] = Export::Deleted { messages, hash };
     east.pull_all(&west);
     assert_eq!(east.link(&west).imported.hash, west.link(&east).exported.hash);
     assert_eq!(kinds(&east)[1], KIND_DELETED);

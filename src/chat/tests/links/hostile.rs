@@ -27,11 +27,11 @@ fn world() -> World {
         (Cluster::founded(1, 2), Cluster::founded(2, 2), Cluster::founded(3, 2));
     for other in [&east, &north] {
         west.trust(other);
-        west.meet(other, 1);
+        west.add_remote_user(other, 1);
     }
     for other in [&mut east, &mut north] {
         other.trust(&west);
-        other.meet(&west, 1);
+        other.add_remote_user(&west, 1);
         west.send(device_of(1, 1), other.user(1), &["from west".to_owned()]);
         other.pull_all(&west);
         other.send(device_of(other.id.0[0], 1), west.user(1), &["hello".to_owned()]);
@@ -119,28 +119,28 @@ fn invalid_exports_are_rejected_and_the_rest_are_applied() {
     let bad = bad.chain(forged_marks(&w).into_iter().map(|(what, m)| (what, Export::Marks(m))));
     for (what, bad) in bad.collect::<Vec<_>>() {
         let World { west, east, mut north } = world();
-        let told = |number| Export::Messages(messages(&east, &west, number, &["good"]));
-        let (mut honest, mut told_bad) = (west.clone(), west.clone());
+        let valid = |number| Export::Messages(messages(&east, &west, number, &["good"]));
+        let (mut honest, mut attacked) = (west.clone(), west.clone());
         // The same valid exports, without and with bad ones between them.
         for (cluster, items) in [
-            (&mut honest, vec![told(2), told(3)]),
-            (&mut told_bad, vec![bad.clone(), told(2), bad.clone(), told(3), bad.clone()]),
+            (&mut honest, vec![valid(2), valid(3)]),
+            (&mut attacked, vec![bad.clone(), valid(2), bad.clone(), valid(3), bad.clone()]),
         ] {
             let import = following(cluster, &east, items);
             cluster.apply(vec![Command::Import(import)]);
         }
-        assert_eq!(rest(&told_bad.state, east.id), rest(&honest.state, east.id), "{what}");
-        let (link, expected) = (told_bad.link(&east), honest.link(&east));
+        assert_eq!(rest(&attacked.state, east.id), rest(&honest.state, east.id), "{what}");
+        let (link, expected) = (attacked.link(&east), honest.link(&east));
         assert_eq!(link.turned_down, expected.turned_down + 3, "{what}");
         assert_eq!(link.imported.position, expected.imported.position + 3, "{what}");
         assert_eq!((link.trust, link.rows), (Trust::Trusted, expected.rows), "{what}");
-        assert_eq!(told_bad.history, honest.history, "{what}");
-        told_bad.agrees();
+        assert_eq!(attacked.history, honest.history, "{what}");
+        attacked.agrees();
         // The other link is not affected.
-        north.send(device_of(3, 1), told_bad.user(1), &["still here".to_owned()]);
-        let before = told_bad.history.len();
-        told_bad.pull_all(&north);
-        assert_eq!(told_bad.history.len(), before + 1, "{what}");
+        north.send(device_of(3, 1), attacked.user(1), &["still here".to_owned()]);
+        let before = attacked.history.len();
+        attacked.pull_all(&north);
+        assert_eq!(attacked.history.len(), before + 1, "{what}");
     }
 }
 
@@ -216,10 +216,10 @@ fn another_history_stops_that_link_alone() {
     let swapped = following(&west, &east, vec![three.clone(), two.clone()]);
     // The order is up to East. After number 3, number 2 counts as a repeat.
     west.apply(vec![Command::Import(swapped.clone())]);
-    let told = super::Cluster::between(&west, east.user(1), west.user(1));
-    assert_eq!(told.iter().filter(|run| run.sender == east.user(1)).count(), 2);
+    let runs = super::Cluster::between(&west, east.user(1), west.user(1));
+    assert_eq!(runs.iter().filter(|run| run.sender == east.user(1)).count(), 2);
     // But the hash after them differs from that of the honest order.
-    let honest = hash_of(&[east.told[1].clone(), vec![two, three]].concat());
+    let honest = hash_of(&[east.exports[1].clone(), vec![two, three]].concat());
     let next = Import { before: honest, ..following(&west, &east, vec![item(4)]) };
     let before = rest(&west.state, east.id);
     west.apply(vec![Command::Import(next)]);
@@ -236,7 +236,7 @@ fn another_history_stops_that_link_alone() {
     north.send(device_of(3, 1), west.user(1), &["goes on".to_owned()]);
     west.pull_all(&north);
     assert!(west.history.iter().any(|run| run.bodies.contains(&Body::text("goes on"))));
-    // The import starts from the first export again, but takes no message twice.
+    // The import starts from the first export again, but imports no message twice.
     west.apply(vec![Command::Resume { cluster: east.id }]);
     let history = west.history.len();
     west.pull_all(&east);
@@ -275,12 +275,12 @@ fn a_cluster_brings_no_more_rows_than_there_is_room_for() {
     assert_eq!((link.rows, link.turned_down), (limits::LINK_ROWS, 2));
     assert_eq!(west.history.len(), before + 2, "the first stranger, and whom we know");
     // Adding users by name counts against the same limit.
-    west.meet(&east, 20);
+    west.add_remote_user(&east, 20);
     assert!(west.state.user(east.user(20)).is_none());
     // A message that is rejected because of the limit does not count as sent.
     assert!(west.state.sent(DeviceId([101; 16]), 0).is_none_or(|sent| sent.last_number == 0));
     north.send(device_of(3, 2), west.user(2), &["a first word".to_owned()]);
-    north.meet(&west, 2);
+    north.add_remote_user(&west, 2);
     north.send(device_of(3, 2), west.user(2), &["a first word".to_owned()]);
     west.pull_all(&north);
     assert!(west.state.direct(north.user(2), west.user(2)).is_some());

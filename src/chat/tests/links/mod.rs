@@ -29,7 +29,7 @@ struct Cluster {
     /// The state of a second server, which applies the same log.
     other: State,
     /// The exports to each other cluster, from position 1.
-    told: Vec<Vec<Export>>,
+    exports: Vec<Vec<Export>>,
     /// All messages, in the order in which they were posted.
     history: Vec<Run>,
     events: Vec<Event>,
@@ -46,7 +46,7 @@ impl Cluster {
             key: [number; 32],
             state: State::default(),
             other: State::default(),
-            told: Vec::new(),
+            exports: Vec::new(),
             history: Vec::new(),
             events: Vec::new(),
             clock: 1_700_000_000_000,
@@ -81,11 +81,11 @@ impl Cluster {
             match write {
                 Write::Exports { link, first, before, items } => {
                     let at = usize::try_from(link).unwrap();
-                    self.told.resize(self.told.len().max(at + 1), Vec::new());
-                    let told = &mut self.told[at];
-                    assert_eq!(first, told.len() as u64 + 1, "dense");
-                    assert_eq!(before, hash_of(told));
-                    told.extend(items);
+                    self.exports.resize(self.exports.len().max(at + 1), Vec::new());
+                    let exports = &mut self.exports[at];
+                    assert_eq!(first, exports.len() as u64 + 1, "dense");
+                    assert_eq!(before, hash_of(exports));
+                    exports.extend(items);
                 }
                 Write::History { runs, .. } => self.history.extend(runs),
                 _ => {}
@@ -93,10 +93,10 @@ impl Cluster {
         }
         self.events.extend(applied.events);
         for link in self.state.links() {
-            let told = self.told.get(usize::try_from(link.number).unwrap());
-            let told = told.map_or(&[][..], Vec::as_slice);
-            assert_eq!(link.exported.position, told.len() as u64);
-            assert_eq!(link.exported.hash, hash_of(told));
+            let exports = self.exports.get(usize::try_from(link.number).unwrap());
+            let exports = exports.map_or(&[][..], Vec::as_slice);
+            assert_eq!(link.exported.position, exports.len() as u64);
+            assert_eq!(link.exported.hash, hash_of(exports));
         }
     }
 
@@ -114,11 +114,11 @@ impl Cluster {
 
     /// Discovers another cluster and trusts it under its own name.
     fn trust(&mut self, other: &Self) {
-        let hear = Command::ObserveCluster(other.heard());
-        self.apply(vec![hear, Command::Trust(other.trusted_as(&other.name))]);
+        let observed = Command::ObserveCluster(other.announcement());
+        self.apply(vec![observed, Command::Trust(other.trusted_as(&other.name))]);
     }
 
-    fn heard(&self) -> ObserveCluster {
+    fn announcement(&self) -> ObserveCluster {
         let address = "192.0.2.1:7101".to_owned();
         ObserveCluster { cluster: self.id, name: self.name.clone(), key: self.key, address }
     }
@@ -128,7 +128,7 @@ impl Cluster {
     }
 
     /// Adds a user of another cluster, as after a lookup there.
-    fn meet(&mut self, other: &Self, number: u64) {
+    fn add_remote_user(&mut self, other: &Self, number: u64) {
         let (cluster, user) = (other.id, other.user(number));
         self.apply(vec![Command::AddRemoteUser(AddRemoteUser {
             cluster,
@@ -145,10 +145,10 @@ impl Cluster {
     fn pull(&self, other: &Self, count: usize) -> Option<Command> {
         let (link, theirs) = (self.link(other), other.link(self));
         let Imported { generation, position, .. } = link.imported;
-        let told = other.told.get(usize::try_from(theirs.number).unwrap())?;
+        let exports = other.exports.get(usize::try_from(theirs.number).unwrap())?;
         let from = usize::try_from(position).unwrap();
-        let items: Vec<Export> = told.iter().skip(from).take(count).cloned().collect();
-        let before = hash_of(told.get(..from)?);
+        let items: Vec<Export> = exports.iter().skip(from).take(count).cloned().collect();
+        let before = hash_of(exports.get(..from)?);
         let import = Import { cluster: other.id, generation, first: position + 1, before, items };
         (!import.items.is_empty()).then_some(Command::Import(import))
     }
@@ -192,8 +192,8 @@ fn device_of(cluster: u8, user: u64) -> DeviceId {
     DeviceId([cluster * 16 + u8::try_from(user).unwrap(); 16])
 }
 
-fn hash_of(told: &[Export]) -> [u8; 32] {
-    told.iter().fold([0; 32], |hash, item| chain_hash(&hash, item))
+fn hash_of(exports: &[Export]) -> [u8; 32] {
+    exports.iter().fold([0; 32], |hash, item| chain_hash(&hash, item))
 }
 
 /// An import of `items` that continues where the import of `of` from `from` ended.

@@ -31,8 +31,8 @@ fn a_cluster_is_trusted_by_its_key_under_a_name_of_its_own() {
     let (mut west, east) = pair();
     let trusting = |alias: &str| east.trusted_as(alias);
     nothing(&mut west, Command::Trust(trusting("east")));
-    west.apply(vec![Command::ObserveCluster(east.heard())]);
-    let other = ObserveCluster { key: [9; 32], name: "evil".into(), ..east.heard() };
+    west.apply(vec![Command::ObserveCluster(east.announcement())]);
+    let other = ObserveCluster { key: [9; 32], name: "evil".into(), ..east.announcement() };
     nothing(&mut west, Command::ObserveCluster(other));
     nothing(&mut west, Command::Trust(TrustCluster { key: [9; 32], ..trusting("east") }));
     for alias in ["", "East", "a b", "east@x", &"x".repeat(33), "c1"] {
@@ -47,12 +47,12 @@ fn a_cluster_is_trusted_by_its_key_under_a_name_of_its_own() {
     assert_eq!((west.link(&east).trust, west.link(&east).alias.as_str()), (Trust::Trusted, "east"));
     // An alias belongs to one cluster.
     let north = Cluster::founded(3, 1);
-    west.apply(vec![Command::ObserveCluster(north.heard())]);
+    west.apply(vec![Command::ObserveCluster(north.announcement())]);
     nothing(&mut west, Command::Trust(north.trusted_as("east")));
     west.apply(vec![Command::Trust(north.trusted_as("north"))]);
     assert_eq!(west.state.link_by_alias("north").unwrap().cluster, north.id);
     // A cluster ignores itself and clusters without an ID.
-    let own = west.heard();
+    let own = west.announcement();
     nothing(&mut west, Command::ObserveCluster(own.clone()));
     nothing(
         &mut west,
@@ -67,7 +67,7 @@ fn no_cluster_is_observed_before_initialization() {
     let mut state = State::default();
     state.apply(
         1,
-        &[Command::ObserveCluster(east.heard()), Command::Trust(east.trusted_as("east"))],
+        &[Command::ObserveCluster(east.announcement()), Command::Trust(east.trusted_as("east"))],
     );
     assert_eq!(state.links().count(), 0);
 }
@@ -77,7 +77,7 @@ fn distrust_pauses_imports_and_trust_resumes_them() {
     let (mut west, mut east) = pair();
     west.trust(&east);
     east.trust(&west);
-    east.meet(&west, 1);
+    east.add_remote_user(&west, 1);
     east.send(device_of(2, 1), west.user(1), &["one".to_owned()]);
     west.pull_all(&east);
     let at = west.link(&east).imported;
@@ -94,7 +94,7 @@ fn distrust_pauses_imports_and_trust_resumes_them() {
     west.send(device_of(1, 1), east.user(1), &["refused".to_owned()]);
     assert_eq!(west.history.len(), history);
     let known = west.state.users_of(east.id).count();
-    west.meet(&east, 2);
+    west.add_remote_user(&east, 2);
     assert_eq!(west.state.users_of(east.id).count(), known, "nobody new is met");
     west.apply(vec![Command::Trust(east.trusted_as("elsewhere"))]);
     assert_eq!(west.link(&east).imported, at);
@@ -109,7 +109,7 @@ fn a_stop_stays_until_an_operator_resumes_and_a_rewind_only_goes_forward() {
     let (mut west, mut east) = pair();
     west.trust(&east);
     east.trust(&west);
-    east.meet(&west, 1);
+    east.add_remote_user(&west, 1);
     for text in ["one", "two"] {
         east.send(device_of(2, 1), west.user(1), &[text.to_owned()]);
     }
@@ -142,24 +142,24 @@ fn a_stop_stays_until_an_operator_resumes_and_a_rewind_only_goes_forward() {
 #[test]
 fn untrusted_clusters_expire_and_are_bounded() {
     let mut west = Cluster::founded(1, 1);
-    let hear = |n: u8| {
+    let observation = |n: u8| {
         let cluster = ClusterId([n; 16]);
         ObserveCluster { cluster, name: format!("n{n}"), key: [n; 32], address: String::new() }
     };
     let many = u8::try_from(limits::LINKS).unwrap();
-    (0..many).for_each(|n| west.apply(vec![Command::ObserveCluster(hear(100 + n))]));
+    (0..many).for_each(|n| west.apply(vec![Command::ObserveCluster(observation(100 + n))]));
     assert_eq!(west.state.links().count(), limits::LINKS);
-    nothing(&mut west, Command::ObserveCluster(hear(99)));
+    nothing(&mut west, Command::ObserveCluster(observation(99)));
     let cluster = ClusterId([100; 16]);
     let heard_ms = west.state.link(cluster).unwrap().heard_ms;
     // It has answered again since, so it stays.
-    west.apply(vec![Command::ObserveCluster(hear(100))]);
+    west.apply(vec![Command::ObserveCluster(observation(100))]);
     nothing(&mut west, Command::Forget { cluster, heard_ms });
     let heard_ms = west.state.link(cluster).unwrap().heard_ms;
     west.apply(vec![Command::Forget { cluster, heard_ms }]);
     assert_eq!(west.state.links().count(), limits::LINKS - 1);
     nothing(&mut west, Command::Forget { cluster, heard_ms });
-    west.apply(vec![Command::ObserveCluster(hear(99))]);
+    west.apply(vec![Command::ObserveCluster(observation(99))]);
     assert_eq!(west.state.link(ClusterId([99; 16])).unwrap().number, 1, "its place is used again");
     west.agrees();
 }
@@ -187,8 +187,8 @@ fn a_cluster_restored_from_a_backup_goes_on_as_the_one_it_was() {
     let (mut west, mut east) = pair();
     west.trust(&east);
     east.trust(&west);
-    west.meet(&east, 1);
-    east.meet(&west, 1);
+    west.add_remote_user(&east, 1);
+    east.add_remote_user(&west, 1);
     let (alice, bob) = (west.user(1), east.user(1));
     east.send(device_of(2, 1), alice, &["before".to_owned()]);
     west.pull_all(&east);
@@ -197,7 +197,7 @@ fn a_cluster_restored_from_a_backup_goes_on_as_the_one_it_was() {
     let number = west.link(&east).number;
     let mut new = restored(&backup, 5);
     // It is discovered, and an administrator confirms that it is the cluster with that key.
-    west.apply(vec![Command::ObserveCluster(new.heard())]);
+    west.apply(vec![Command::ObserveCluster(new.announcement())]);
     west.apply(vec![Command::Trust(new.trusted_as("c2"))]);
     let link = west.link(&new).clone();
     assert_eq!((link.number, link.cluster, &link.former[..]), (number, new.id, &[east.id][..]));
@@ -210,7 +210,7 @@ fn a_cluster_restored_from_a_backup_goes_on_as_the_one_it_was() {
     let old = Export::Messages(messages(&east, &west, 2, &["from the old one"]));
     let import = following(&west, &east, vec![old]);
     nothing(&mut west, Command::Import(import));
-    nothing(&mut west, Command::ObserveCluster(east.heard()));
+    nothing(&mut west, Command::ObserveCluster(east.announcement()));
     nothing(&mut west, Command::Trust(east.trusted_as("old")));
     nothing(&mut west, Command::Distrust { cluster: east.id });
     nothing(&mut west, Command::Rewind { cluster: east.id, generation: 9 });
@@ -219,13 +219,13 @@ fn a_cluster_restored_from_a_backup_goes_on_as_the_one_it_was() {
     // The restored cluster imports what it lacks and exports what is new; earlier exports are not
     // imported twice.
     new.pull_all(&west);
-    let told = |of: &Cluster, text: &str| {
+    let count_of = |of: &Cluster, text: &str| {
         of.history.iter().filter(|run| run.bodies.contains(&Body::text(text))).count()
     };
-    assert_eq!(told(&new, "since the backup"), 1);
+    assert_eq!(count_of(&new, "since the backup"), 1);
     new.send(device_of(2, 1), alice, &["after".to_owned()]);
     west.pull_all(&new);
-    assert_eq!((told(&west, "before"), told(&west, "after")), (1, 1));
+    assert_eq!((count_of(&west, "before"), count_of(&west, "after")), (1, 1));
     assert_eq!(west.link(&new).turned_down, 0);
     // One conversation, with the same user.
     let all = west.between(alice, bob);
@@ -243,7 +243,7 @@ fn of_many_with_one_key_at_most_one_is_trusted() {
     let (mut west, east) = pair();
     let others: Vec<Cluster> = (5..9).map(|n| restored(&east, n)).collect();
     for other in &others {
-        west.apply(vec![Command::ObserveCluster(other.heard())]);
+        west.apply(vec![Command::ObserveCluster(other.announcement())]);
     }
     for (n, other) in others.iter().enumerate().rev() {
         west.apply(vec![Command::Trust(other.trusted_as("east"))]);

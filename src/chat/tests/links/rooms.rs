@@ -23,9 +23,9 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use std::collections::BTreeSet;
 
-/// The sender of a line in a room, and the message unless it is a note: names in notes differ
-/// between clusters.
-type Line = (UserId, Option<(MessageId, Body)>);
+/// A sender in a room, and their message unless it is a note: names in notes differ between
+/// clusters.
+type HistoryEntry = (UserId, Option<(MessageId, Body)>);
 
 impl Cluster {
     /// Allows rooms here, and in the links to all clusters known so far.
@@ -78,8 +78,8 @@ impl Cluster {
     }
 
     /// Everything in the room, in order.
-    fn lines(&self) -> Vec<Line> {
-        let mut lines: Vec<Line> = Vec::new();
+    fn lines(&self) -> Vec<HistoryEntry> {
+        let mut lines: Vec<HistoryEntry> = Vec::new();
         for run in self.history.iter().filter(|run| run.conversation == self.room().row.id) {
             assert_eq!(run.first_seq, lines.len() as u64 + 1, "the seqs have a gap");
             lines.extend((0..).zip(&run.bodies).map(|(n, body)| {
@@ -141,7 +141,8 @@ fn pair() -> (Cluster, Cluster) {
     (west, east)
 }
 
-/// Somebody writes, joins or leaves, or the owner decides something, or exports are carried.
+/// One random step: a user writes, joins or leaves, the owner changes the room, or exports are
+/// transferred.
 fn step(world: &mut World, rng: &mut StdRng) {
     let (at, other) = world.two(rng);
     let number = rng.random_range(1..=USERS);
@@ -196,7 +197,7 @@ fn check(world: &World) {
     for (at, copy) in world.clusters.iter().enumerate().skip(1) {
         // The IDs of messages from a third cluster are not kept.
         let keeps = |sender: UserId| [owner.id, copy.id].contains(&sender.cluster);
-        let shown = |lines: &[Line]| {
+        let shown = |lines: &[HistoryEntry]| {
             let each = lines.iter().cloned().map(|(sender, message)| {
                 let message = message.map(|(id, body)| (keeps(sender).then_some(id), body));
                 (sender, message)
@@ -247,7 +248,7 @@ fn an_owner_restored_from_a_backup_gets_the_messages_of_its_guests_back() {
     east.pull_all(&west);
     let mut new = restored(&backup, 5);
     let trust = Command::Trust(new.trusted_as("c1"));
-    east.apply(vec![Command::ObserveCluster(new.heard()), trust]);
+    east.apply(vec![Command::ObserveCluster(new.announcement()), trust]);
     new.pull_all(&east);
     new.say(1, &["after".to_owned()]);
     east.pull_all(&new);

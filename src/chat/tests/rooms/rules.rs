@@ -28,7 +28,7 @@ fn ops(private: bool) -> World {
     world
 }
 
-/// The same with Bob and Carol, who have joined in this order.
+/// `#ops` with Bob and Carol, who have joined in this order.
 fn three() -> World {
     let mut world = ops(false);
     for number in [BOB, CAROL] {
@@ -110,8 +110,8 @@ fn a_ban_does_not_reveal_a_private_room_to_outsiders() {
     for role in [Banned, RoomRole::None] {
         let order = world.order(ALICE, OPS, RoomAction::SetRole { user: user(BOB), role });
         let events = world.apply(&order);
-        let told = |event: &Event| matches!(event, Event::RoleChanged { .. });
-        assert!(!events.iter().any(told), "{events:?}");
+        let is_role_change = |event: &Event| matches!(event, Event::RoleChanged { .. });
+        assert!(!events.iter().any(is_role_change), "{events:?}");
         assert_eq!(world.member(OPS, BOB).role, role);
     }
 }
@@ -241,7 +241,7 @@ fn messages_from_before_sharing_stay_hidden() {
     assert_eq!(world.member(OPS, BOB).visible_from, bob.visible_from, "for him it stays");
 }
 
-/// Sessions propose a change again when a leader fails. The copies may come late.
+/// Sessions propose a change again when a leader fails. The duplicates may arrive late.
 #[test]
 fn a_late_copy_does_not_undo_what_came_between() {
     let mut world = ops(false);

@@ -194,7 +194,7 @@ fn run(sender: UserId, text: &str) -> Run {
 }
 
 /// Imports one room update. Returns how many exports were rejected.
-fn told(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
+fn import_update(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
     let turned_down = here.link(from).turned_down;
     let export = Export::Room(RoomExport { began_ms: 0, room, news });
     let import = following(here, from, vec![export]);
@@ -202,10 +202,15 @@ fn told(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews
     here.link(from).turned_down - turned_down
 }
 
-/// The same for an update that must not change any room.
-fn hears(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
+/// Like [`import_update`], and checks that no room changes.
+fn import_without_effect(
+    here: &mut Cluster,
+    from: &Cluster,
+    room: ConversationId,
+    news: RoomNews,
+) -> u64 {
     let (rooms, what) = (here.state.rooms.clone(), format!("{news:?}"));
-    let turned_down = told(here, from, room, news);
+    let turned_down = import_update(here, from, room, news);
     assert_eq!(here.state.rooms, rooms, "{what}");
     turned_down
 }
@@ -217,7 +222,7 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
     let posted = |run| RoomNews::Posted { run, members };
     // A message that nobody here has written is not an error: after a recovery the owner may send
     // one again.
-    assert_eq!(hears(&mut east, &west, ops, posted(run(guest, "forged"))), 0);
+    assert_eq!(import_without_effect(&mut east, &west, ops, posted(run(guest, "forged"))), 0);
     let long = vec![Body::text("x"); limits::EXPORT_MESSAGES + 1];
     let role = |user, role| RoomNews::Role { user, role, answers: ChangeId::default() };
     let settings = |name: &str| {
@@ -237,11 +242,14 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
         settings("ops@c3"),
     ];
     for news in bad {
-        assert_eq!(hears(&mut east, &west, ops, news), 1);
+        assert_eq!(import_without_effect(&mut east, &west, ops, news), 1);
     }
     let unknown = ConversationId(99);
-    assert_eq!(hears(&mut east, &west, unknown, posted(run(west.user(1), "where?"))), 1);
-    assert_eq!(hears(&mut east, &west, unknown, role(guest, Member)), 1);
+    assert_eq!(
+        import_without_effect(&mut east, &west, unknown, posted(run(west.user(1), "where?"))),
+        1
+    );
+    assert_eq!(import_without_effect(&mut east, &west, unknown, role(guest, Member)), 1);
     east.agrees();
 }
 
@@ -256,7 +264,7 @@ fn only_the_owner_refuses_what_was_written_for_its_room() {
     east.say(1, &["hello".to_owned()]);
     let (device, first_number) = (east.own_device(1), 1);
     let refused = RoomNews::Refused { device, first_number, count: 1, refusal: Refusal::Banned };
-    assert_eq!(hears(&mut east, &north, west.room().row.id, refused), 1);
+    assert_eq!(import_without_effect(&mut east, &north, west.room().row.id, refused), 1);
     west.pull_all(&east);
     east.pull_all(&west);
     assert_eq!((east.texts(), unplaced(&east)), (vec!["hello".to_owned()], Vec::new()));
@@ -275,7 +283,7 @@ fn nobody_passes_for_a_user_of_another_cluster() {
     ] {
         let run = Run { sender_name: named.to_owned(), ..run(sender, "who am I?") };
         let news = RoomNews::Posted { run, members: 2 };
-        assert_eq!(told(&mut east, &west, west.room().row.id, news), 0, "{named}");
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, news), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
     east.agrees();
@@ -292,7 +300,7 @@ fn a_sender_always_has_a_name_of_their_own() {
     {
         let run = Run { sender_name: named.to_owned(), ..run(nobody, "who am I?") };
         let news = RoomNews::Posted { run, members: 2 };
-        assert_eq!(told(&mut east, &west, west.room().row.id, news), 0, "{named}");
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, news), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
     east.agrees();
@@ -331,7 +339,7 @@ fn a_name_that_is_given_again_is_that_of_the_new_room() {
     let (name, again) = (RoomName::exact("ops@c1").unwrap(), ConversationId(99));
     let before = east.state.room_named(&name).unwrap().row.id;
     let settings = SharedSettings { name: "ops".to_owned(), ..SharedSettings::default() };
-    assert_eq!(told(&mut east, &west, again, RoomNews::Settings(settings)), 0);
+    assert_eq!(import_update(&mut east, &west, again, RoomNews::Settings(settings)), 0);
     let now = east.state.room_named(&name).unwrap();
     assert_eq!(now.row.original.map(|original| original.id), Some(again));
     let before = east.state.room(before).unwrap();
@@ -359,11 +367,14 @@ fn a_guest_cluster_writes_and_moves_only_its_own_users() {
         moved(guest, "No name"),
     ];
     for news in bad {
-        assert_eq!(hears(&mut west, &east, ops, news), 1);
+        assert_eq!(import_without_effect(&mut west, &east, ops, news), 1);
     }
     // Not an error: the room may have ended meanwhile.
     let ended = ConversationId(99);
-    assert_eq!(hears(&mut west, &east, ended, RoomNews::Written(run(guest, "where?"))), 0);
+    assert_eq!(
+        import_without_effect(&mut west, &east, ended, RoomNews::Written(run(guest, "where?"))),
+        0
+    );
     west.agrees();
 }
 
@@ -374,7 +385,7 @@ fn news_of_rooms_are_turned_down_before_there_are_rooms() {
     old.trust(&west);
     let settings = SharedSettings { name: "ops".to_owned(), ..SharedSettings::default() };
     let news = RoomNews::Settings(settings);
-    assert_eq!(hears(&mut old, &west, west.room().row.id, news), 1);
+    assert_eq!(import_without_effect(&mut old, &west, west.room().row.id, news), 1);
 }
 
 /// User 1 sends the next body to the only room. Returns why it is refused at once.

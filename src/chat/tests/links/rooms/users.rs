@@ -36,7 +36,7 @@ fn a_name_never_ends_up_with_the_wrong_user() {
     seeds(100, |rng| {
         let (mut west, mut east) = pair();
         east.apply(vec![Command::SetLinkFeatures { cluster: west.id, features: KNOWS_RENAMES }]);
-        east.meet(&west, 1);
+        east.add_remote_user(&west, 1);
         east.send(east.own_device(2), west.user(1), &["hello".to_owned()]);
         for _ in 0..30 {
             let (cluster, number) = (east.id, rng.random_range(1..=2));
