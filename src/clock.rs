@@ -27,7 +27,7 @@ pub(crate) fn steady() -> Duration {
 }
 
 /// Formats milliseconds of UNIX time as RFC 3339 in UTC, always with three decimals, so that texts
-/// sort like times. Times beyond the last one that has this form are shown as that one.
+/// sort like times. Times beyond the format's range are clamped.
 #[must_use]
 pub(crate) fn rfc3339(ms: u64) -> String {
     let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());

@@ -29,14 +29,14 @@ pub const READ_STEP: usize = 16 * 1024;
 
 /// A frame's payload of at least this many bytes is shared between its receivers, not copied.
 pub const OUT_SHARED: usize = 4 * 1024;
-/// Smaller frames that wait to be written are collected in buffers of about this many bytes.
+/// Smaller outgoing frames are collected in buffers of about this many bytes.
 pub const OUT_PIECE: usize = 16 * 1024;
 
 /// Messages in one entry of the log.
 pub const ENTRY_MESSAGES: usize = 512;
 /// Bytes of commands in one entry of the log, unless one command alone is larger.
 pub const ENTRY_BYTES: usize = 256 * 1024;
-/// An entry with fewer messages waits for those in flight, and takes further messages meanwhile.
+/// An entry with fewer messages waits for those in flight, and collects further messages meanwhile.
 /// The fixed cost of an entry, syncs and wake-ups on every server, outweighs that of this many
 /// messages.
 pub const SMALL_ENTRY_MESSAGES: usize = 64;
@@ -48,7 +48,7 @@ pub const APPLY_ENTRIES: usize = 64;
 pub const APPLY_BYTES: usize = 1024 * 1024;
 /// Largest step from the time in one entry to that in the next when the leader's clock jumps.
 pub const CLOCK_JUMP: Duration = Duration::from_secs(5);
-/// Events of a server's history that are kept in memory, and as many details of elections.
+/// Events that a server keeps in memory. The same number of election details is kept separately.
 pub const EVENTS: usize = 2048;
 /// Events that a server returns at a time.
 pub const EVENTS_PAGE: usize = 512;
@@ -102,8 +102,8 @@ pub const EXPORT_MESSAGES: usize = 512;
 pub const EXPORT_BYTES: usize = 64 * 1024;
 /// Exports in one answer to another cluster.
 pub const EXPORTS_PER_FRAME: usize = 4_096;
-/// Bytes of exports in one answer to another cluster, unless one alone is larger: one entry of
-/// its log.
+/// Bytes of exports in one answer to another cluster, unless one alone is larger. They become one
+/// entry of that cluster's log.
 pub const EXPORTS_BYTES: u32 = 256 * 1024;
 /// Deadline for a connection to another cluster. After it the connection is tried again.
 pub const LINK_CONNECT: Duration = Duration::from_secs(3);
@@ -125,7 +125,7 @@ pub const LINK_BYTES_PER_SECOND: f64 = 32.0 * 1024.0 * 1024.0;
 /// Guest devices of one other cluster on one server, and devices of this cluster that another
 /// cluster relays to one server.
 pub const GUESTS_PER_LINK: usize = 1024;
-/// The same for one user.
+/// Like `GUESTS_PER_LINK`, for one user.
 pub const GUESTS_PER_USER: usize = 16;
 /// Bytes that are buffered between a guest and its own cluster, in each direction, in addition to
 /// the buffers of the two connections.
@@ -139,10 +139,9 @@ pub const PROPOSALS: usize = 4096;
 /// Bytes of the waiting commands.
 pub const PROPOSAL_BYTES: usize = 16 * 1024 * 1024;
 
-/// What an entry counts towards the next snapshot in addition to its payload, in bytes. It is
-/// several times the memory that an entry takes until it is purged (about 450 bytes). So entries of
-/// one message bring a snapshot every 20,000 entries or so, and not only when they take tens of
-/// MiB.
+/// Bytes that an entry counts towards the next snapshot in addition to its payload: several times
+/// the memory that it uses until it is purged (about 450 bytes). So one-message entries trigger a
+/// snapshot about every 20,000 entries, before they use tens of MiB.
 pub const LOG_ENTRY_COST: u64 = 3_000;
 /// Bytes of one file of the log. The entries of the newest file stay in memory, so this bounds
 /// memory as well.
@@ -192,12 +191,11 @@ pub const STORE_BACKLOG_BYTES: usize = 16 * 1024 * 1024;
 pub const SESSIONS: usize = 20_000;
 /// Pending logins per server.
 pub const PENDING_LOGINS: usize = 512;
-/// Pending logins from one IPv4 address or one IPv6 /64. Many users may share one, and eight such
-/// addresses fill a server.
+/// Pending logins from one IPv4 address or one IPv6 /64. Many users may share an address. Eight
+/// addresses can use up `PENDING_LOGINS`.
 pub const PENDING_LOGINS_PER_ADDRESS: usize = 64;
-/// Connections over the limit that are told to retry. Few, because each costs a handshake when
-/// there are too many connections already. Further ones are closed, and clients know what that
-/// means.
+/// Connections over the limit that get an answer that asks them to retry. Few, because each costs a
+/// handshake while the server is already full. Further ones are closed without an answer.
 pub const REJECTED_CONNECTIONS: usize = 16;
 /// Events that may wait for one session. Beyond this the session catches up from the store.
 pub const SESSION_EVENTS: usize = 64;
@@ -236,7 +234,7 @@ pub const PEER_FRAGMENT_COST: usize = 128;
 /// Credit of the control lane, in bytes and per direction. Its messages are small.
 pub const PEER_CONTROL_BYTES: usize = 512 * 1024;
 /// Credit of every other lane between servers, in bytes and per direction: one message of the
-/// greatest length and the cost of its fragments. As much may wait to be sent.
+/// greatest length and the cost of its fragments. The send queue has the same limit.
 pub const PEER_LANE_BYTES: usize =
     MESSAGE_PEER + (MESSAGE_PEER / PEER_FRAGMENT + 1) * PEER_FRAGMENT_COST;
 /// Messages of one kind in the control lane that are handled at once for one server.
@@ -248,7 +246,8 @@ pub const PEER_APPENDS: usize = 4;
 pub const PEER_CALLS: usize = 4096;
 /// Unauthenticated connections to the port for servers.
 pub const UNKNOWN_PEERS: usize = 64;
-/// The same from one address: enough for nine servers behind one address, and some more.
+/// Unauthenticated connections to that port from one address: enough for nine servers behind one
+/// address, and some more.
 pub const UNKNOWN_PEERS_PER_ADDRESS: usize = 16;
 /// Unauthenticated connections to that port are logged at most this often.
 pub const UNKNOWN_PEERS_LOG: Duration = Duration::from_secs(5);
@@ -285,7 +284,7 @@ pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(30);
 pub const LOG_FILES: usize = 14;
 /// How often a server checks whether its key was renewed.
 pub const KEYS_POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// How often a running node reports that consensus still answers.
+/// How often a running node reports that its Raft loop still responds.
 pub const LIVENESS_INTERVAL: Duration = Duration::from_millis(500);
 /// Servers in a cluster.
 pub const NODES: usize = 9;
@@ -317,21 +316,22 @@ pub const ROOM_ROWS: usize = 1_000_000;
 pub const ROOMS: usize = 100_000;
 /// Rooms that two clusters share, in each direction.
 pub const LINK_ROOMS: usize = 1_000;
-/// Rooms of one other cluster of which there were ever copies. A copy stays when its room ends, and
+/// Copies of one other cluster's rooms, including ended ones. A copy stays when its room ends, and
 /// counts against [`ROOMS`].
 pub const LINK_ROOMS_EVER: usize = 10_000;
 /// Users of other clusters can join while there are fewer rows of members than this: the rest of
 /// [`ROOM_ROWS`] is for users of this cluster.
 pub const GUEST_ROWS: usize = ROOM_ROWS / 2;
-/// Stretches of messages of one device that wait for rooms of other clusters, and one more that was
-/// refused there. Bounded, because they are in a row that each of its messages writes.
+/// Ranges of one device's messages for other clusters' rooms that are pending or were refused
+/// there; a refusal may add one more. Bounded, because they are in a row that each of the device's
+/// messages writes.
 pub const UNPLACED: usize = 64;
 /// Rooms that new users join automatically.
 pub const DEFAULT_ROOMS: usize = 16;
 /// Bytes of a room's topic. Bounded, because each log entry with a message writes the room's row.
 pub const TOPIC_BYTES: usize = 400;
-/// Seqs that a room's row remembers of where its last notes begin and end. Unread messages are
-/// counted exactly if notes interrupt them at most half as often.
+/// Boundaries of runs of notes that a room's row remembers, two per run. Unread counts are exact
+/// while at most half this many runs of notes interrupt the unread messages.
 pub const ROOM_NOTES: usize = 32;
 /// Unread mentions that are remembered for a member, and users that one message can mention.
 pub const ROOM_MENTIONS: usize = 16;
@@ -346,11 +346,11 @@ pub const ROOM_PAGE: usize = 500;
 /// the processor's cores with all others.
 pub const SEARCHES: usize = 4;
 /// Messages that a search returns. People look for a few, and narrow the search if there are more.
-/// They are in memory until nothing newer can precede them: at most 16 MB.
+/// They are buffered until no newer match can be found: at most 16 MB.
 pub const SEARCH_RESULTS: usize = 1000;
 /// Words of a search.
 pub const SEARCH_WORDS: usize = 16;
-/// Bytes of the words and names of a search: several times the longest thing that people look for.
+/// Bytes of the words and names of a search: several times the longest realistic query.
 pub const SEARCH_BYTES: usize = 4 * 1024;
 /// Messages in the first step of a search through a conversation. Few, so that the first results
 /// come at once. Each further step has four times as many, up to `SEARCH_STEP`.
@@ -358,19 +358,22 @@ pub const SEARCH_FIRST_STEP: u64 = 256;
 /// Messages in one step of a search. Between two steps a search notices that it was stopped, and
 /// that the user may no longer read the conversation.
 pub const SEARCH_STEP: u64 = 131_072;
-/// Bytes of results that one step returns. A step with more is cut, and the next one goes on there.
+/// Bytes of results that one step returns. A step with more is cut, and the next one continues
+/// there.
 pub const SEARCH_STEP_BYTES: usize = 1024 * 1024;
 /// Bytes of results in one frame, unless one message alone is larger.
 pub const SEARCH_FRAME: usize = 64 * 1024;
 /// A search reports its progress at most this often.
 pub const SEARCH_PROGRESS: Duration = Duration::from_millis(200);
-/// A server tells a client or another server at most this often who is online and who is writing.
+/// Minimum interval between presence updates (who is online, who is writing) to a client or another
+/// server.
 pub const PRESENCE_INTERVAL: Duration = Duration::from_secs(1);
-/// Users in one such message. The others follow in the next ones.
+/// Users in one presence update. The rest follow in later ones.
 pub const PRESENCE_USERS: usize = 4096;
-/// Users who are writing in one such message. Others are left out.
+/// Writing users in one presence update. Others are left out.
 pub const PRESENCE_WRITERS: usize = 256;
-/// Servers without news compare who is online this often, in case a message was lost.
+/// Without changes, servers compare their presence checksums this often, in case an update was
+/// lost.
 pub const PRESENCE_CHECK: Duration = Duration::from_secs(10);
 /// Users stay online for this long after their last connection or its server has ended, because
 /// most connect again at once.
@@ -380,16 +383,17 @@ pub const PRESENCE_LINGER: Duration = Duration::from_secs(10);
 pub const WRITING_TIME: Duration = Duration::from_secs(6);
 /// A client reports at most this often that its user is writing.
 pub const WRITING_INTERVAL: Duration = Duration::from_secs(3);
-/// The online members of a larger room are counted at most this often, because all members are
-/// told.
+/// The online members of a larger room are counted at most this often, because each count goes to
+/// all members.
 pub const ROOM_ONLINE_INTERVAL: Duration = Duration::from_secs(10);
 /// Users of another cluster that are known to be online.
 pub const LINK_PRESENCE: usize = 1024;
-/// Users of another cluster whose conversations are searched for such users.
+/// Users of another cluster whose conversations are searched for local contacts, whose presence
+/// that cluster may see.
 pub const LINK_CONTACTS: usize = 4096;
 /// Users of another cluster stay online for this long after its last report: several pulls.
 pub const LINK_PRESENCE_TIME: Duration = Duration::from_secs(15);
-/// Messages about who is online that wait for this server's task. Others are dropped, and sent
+/// Presence updates from other servers that may wait to be handled. Others are dropped, and sent
 /// again after the next comparison.
 pub const PRESENCE_QUEUE: usize = 64;
 /// Unanswered requests of one session.
@@ -398,7 +402,7 @@ pub const REQUESTS: usize = 8;
 pub const HELD_BYTES: usize = 128 * 1024 * 1024;
 /// Passwords that wait to be hashed. One is hashed at a time, which takes about 30 ms.
 pub const PASSWORDS: usize = 64;
-/// The same from one IPv4 address or one IPv6 /64.
+/// Waiting passwords from one IPv4 address or one IPv6 /64.
 pub const PASSWORDS_PER_ADDRESS: usize = 8;
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES: usize = 1024;
@@ -408,10 +412,10 @@ pub const FAILED_LOGINS: usize = 4096;
 pub const MARKS_PER_FRAME: usize = 4096;
 /// Servers, events and similar items in one frame of a server.
 pub const STATUS_ITEMS: usize = 1024;
-/// Runs of messages, read markers and similar items in one frame of a server. A page has a quarter
-/// of it.
+/// Runs of messages, read markers and similar items in one frame of a server. Four times what a
+/// page of history can hold.
 pub const RUNS_PER_FRAME: usize = 8192;
-/// Messages in one frame of a server. A page of the shortest ones has two thirds of it.
+/// Messages in one frame of a server. A page of the shortest messages reaches two thirds of this.
 pub const BODIES_PER_FRAME: usize = 32_768;
 /// Positions (one for each group of conversations) that a client names in `Resume`.
 pub const CLIENT_POSITIONS: usize = 1024;
@@ -427,8 +431,8 @@ pub const OUTBOX_MESSAGES: u64 = 16_384;
 pub const OUTBOX_BYTES: usize = 16 * 1024 * 1024;
 /// An outbox file is rewritten when it has more bytes than this and most of its messages are done.
 pub const OUTBOX_FILE: u64 = 4 * 1024 * 1024;
-/// Events of a client that the application has not taken. If there are more, the client stops
-/// reading its socket.
+/// Events of a client that the application has not received yet. If there are more, the client
+/// stops reading its socket.
 pub const CLIENT_EVENTS: usize = 1024;
 /// Bytes of messages in those events.
 pub const CLIENT_EVENT_BYTES: usize = 4 * 1024 * 1024;
@@ -463,9 +467,9 @@ pub const ADMIN_HEADER: Duration = Duration::from_secs(5);
 pub const ADMIN_TIME: Duration = Duration::from_secs(120);
 /// Largest body of an HTTP request, in bytes.
 pub const ADMIN_BODY: usize = 16 * 1024;
-/// Deadline for another node's answer for a page about the cluster.
+/// Deadline for each server's status when an admin request asks all of them.
 pub const ADMIN_ASKS: Duration = Duration::from_millis(900);
-/// How often recorded durations are drained.
+/// How often the metrics recorder drains its histogram samples.
 pub const METRICS_UPKEEP: Duration = Duration::from_secs(5);
 
 /// Default of `audit_days`: long enough for a post-mortem that begins late.
@@ -478,6 +482,6 @@ pub const MAX_CAPACITY: u32 = 1000;
 /// Default time for which a server is down before others take over its history: longer than a
 /// reboot.
 pub const REPAIR_AFTER: Duration = Duration::from_secs(600);
-/// Default bytes a second at which a server copies history: a small part of a disk or a gigabit
-/// network.
+/// Default rate at which a server copies history, in bytes per second: a small part of a disk or a
+/// gigabit network.
 pub const MOVE_RATE: u64 = 8 << 20;

@@ -25,7 +25,7 @@ fn main() -> ExitCode {
             End::NoAnswer => 3,
         }),
         Err(failure) => {
-            complain(&failure);
+            print_failure(&failure);
             ExitCode::from(code(failure.kind))
         }
     }
@@ -46,12 +46,12 @@ fn code(kind: Kind) -> u8 {
     }
 }
 
-fn complain(failure: &Failure) {
+fn print_failure(failure: &Failure) {
     let text = failure.to_string();
-    // The text may contain words from others, such as names.
+    // The text may contain untrusted input, such as names.
     let lines: Vec<_> = text.lines().map(printable).collect();
-    // Indent the other lines, so that text from others cannot look like a message of the program.
-    // In the journal, each line is a message of its own and needs the prefix.
+    // Indent the other lines, so that untrusted text cannot look like a message of the program. In
+    // the journal, each line is a message of its own and needs the prefix.
     let begin = telemetry::error_prefix();
     let text = lines.join(&format!("\n{begin}  "));
     // If standard error is closed, nothing can be reported.

@@ -72,17 +72,17 @@ mod tests {
             let (name, address) = (random::text(rng).repeat(9), random::text(rng));
             let address = format!("{address}:7101");
             let cluster = random::cluster(rng);
-            let Some(hear) = announcement(cluster, &name, KEY.into(), &address) else {
+            let Some(observed) = announcement(cluster, &name, KEY.into(), &address) else {
                 assert!(!is_address(&address) || cluster == ClusterId::default());
                 return;
             };
-            assert!(hear.name.len() <= limits::ANNOUNCED_NAME && hear.address == address);
+            assert!(observed.name.len() <= limits::ANNOUNCED_NAME && observed.address == address);
         });
         let id = ClusterId([1; 16]);
-        let hear = |name: &str| announcement(id, name, KEY.into(), "a:1").unwrap().name;
-        assert_eq!(hear("east"), "east");
-        assert_eq!(hear(&"é".repeat(100)).chars().count(), limits::ANNOUNCED_NAME / 2);
-        assert!(!hear("a\u{1b}[2Jb\n").contains(['\u{1b}', '\n']));
+        let observed = |name: &str| announcement(id, name, KEY.into(), "a:1").unwrap().name;
+        assert_eq!(observed("east"), "east");
+        assert_eq!(observed(&"é".repeat(100)).chars().count(), limits::ANNOUNCED_NAME / 2);
+        assert!(!observed("a\u{1b}[2Jb\n").contains(['\u{1b}', '\n']));
         assert_eq!(
             announcement(ClusterId::default(), "east", KEY.into(), "a:1"),
             None,

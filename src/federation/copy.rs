@@ -15,7 +15,7 @@ const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// `limits::CLIENT_WRITE_TIMEOUT`. Buffers at most `limits::COPY_BUFFER` bytes in each direction.
 ///
 /// # Errors
-/// How the connection with one side was lost.
+/// Reading from or writing to one side failed or timed out.
 pub(crate) async fn copy_both(guest: Stream, home: Stream) -> io::Result<()> {
     let ((from_guest, to_guest), (from_home, to_home)) = (guest.split(), home.split());
     let mut there = std::pin::pin!(copy_one(from_guest, to_home));
@@ -95,7 +95,7 @@ mod tests {
         let stuck = Duration::from_millis(50);
         let carried = tokio::spawn(pump(from_home, to_guest, limits::CLIENT_SILENCE, stuck));
         let mut taken = 0;
-        // The relay reads until its buffer is full, then gives up the connection.
+        // The relay reads until its buffer is full, then closes the connection.
         while let Ok(count) = server.write(&[7; 512]).await {
             taken += count;
         }

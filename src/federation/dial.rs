@@ -1,5 +1,5 @@
-//! A connection to a node of another cluster, on which both sides are authenticated, and requests
-//! on it.
+//! Opens a mutually authenticated connection to a server of another cluster, and sends requests on
+//! it.
 
 use super::local_cluster::{LocalCluster, LocalIdentity};
 use crate::chat::ids::ClusterId;
@@ -26,19 +26,19 @@ pub enum LinkConnectionError {
     #[error("{0}")]
     Unreachable(#[from] ConnError),
     /// The other cluster did not answer in time: connect again.
-    #[error("it does not answer in time")]
-    Late,
-    /// The answer does not fit the request.
+    #[error("it did not answer in time")]
+    Timeout,
+    /// The answer violates the protocol.
     #[error("its answer is invalid: {0}")]
-    Broken(String),
-    /// The other server serves nobody now, and says why: try again later.
-    #[error("not now: {0}")]
-    NotNow(String),
-    /// The other cluster refuses, and says why.
+    Protocol(String),
+    /// The other server is not serving now, for this reason: try again later.
+    #[error("it is temporarily unavailable: {0}")]
+    Unavailable(String),
+    /// The other cluster refused the request.
     #[error("it refuses: {}", .0.text)]
     Refused(LinkRefused),
     /// This cluster has no ID yet, or this node has no keys.
-    #[error("this cluster cannot have links yet")]
+    #[error("links need a cluster ID and TLS keys, and this server lacks one of them")]
     NotReady,
 }
 
@@ -51,7 +51,7 @@ impl From<io::Error> for LinkConnectionError {
 /// A connection to another cluster.
 pub struct LinkConnection {
     conn: Conn,
-    /// What the other server said about itself.
+    /// The other server's answer to the hello.
     pub welcome: Welcome,
     /// The other cluster's [`Link::features`]; 0 until this cluster is authenticated.
     pub features: u64,
@@ -59,8 +59,8 @@ pub struct LinkConnection {
     pub round_trip: Duration,
 }
 
-/// Connects to a node of another cluster at `address`, which must prove the key, and authenticates
-/// this cluster. Takes at most `limits::LINK_CONNECT`.
+/// Connects to a server of another cluster at `address`, verifies that its authority has `key`, and
+/// authenticates this cluster to it. Takes at most `limits::LINK_CONNECT`.
 ///
 /// # Errors
 /// See [`LinkConnectionError`].
@@ -84,11 +84,11 @@ pub async fn dial(
             other => Err(unexpected_answer(&other)),
         }
     };
-    timeout(limits::LINK_CONNECT, connected).await.map_err(|_| LinkConnectionError::Late)?
+    timeout(limits::LINK_CONNECT, connected).await.map_err(|_| LinkConnectionError::Timeout)?
 }
 
-/// Connects to a node of another cluster, which must prove the key. This cluster is not
-/// authenticated.
+/// Connects to a server of another cluster and verifies that its authority has `key`, without
+/// authenticating this cluster.
 ///
 /// # Errors
 /// See [`LinkConnectionError`].
@@ -123,16 +123,18 @@ pub async fn probe_address(
     })));
     conn.writer.flush_all().await?;
     let payload = timeout(limits::LINK_CONNECT, conn.reader.next()).await;
-    let payload = payload.map_err(|_| LinkConnectionError::Late)??;
+    let payload = payload.map_err(|_| LinkConnectionError::Timeout)??;
     let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
     match decode_server(payload).map_err(ConnError::from)? {
         ServerMsg::Welcome(welcome) => {
             Ok(LinkConnection { conn, welcome, features: 0, round_trip: begin.elapsed() })
         }
-        ServerMsg::Refused { text, .. } => Err(LinkConnectionError::Broken(text)),
-        ServerMsg::GoAway { text, .. } => Err(LinkConnectionError::NotNow(text)),
-        ServerMsg::Busy { .. } => Err(LinkConnectionError::NotNow("it is busy".to_owned())),
-        _ => Err(LinkConnectionError::Broken("it is not about links".to_owned())),
+        ServerMsg::Refused { text, .. } => Err(LinkConnectionError::Protocol(text)),
+        ServerMsg::GoAway { text, .. } => Err(LinkConnectionError::Unavailable(text)),
+        ServerMsg::Busy { .. } => {
+            Err(LinkConnectionError::Unavailable("the server is busy".to_owned()))
+        }
+        _ => Err(LinkConnectionError::Protocol("unexpected reply to the hello".to_owned())),
     }
 }
 
@@ -148,7 +150,7 @@ pub async fn connect(
 }
 
 impl LinkConnection {
-    /// The key of the other side's authority, which was proven.
+    /// The fingerprint of the other side's certificate authority, as verified by TLS.
     #[must_use]
     pub const fn key(&self) -> Option<Fingerprint> {
         self.conn.authority
@@ -170,9 +172,10 @@ impl LinkConnection {
             self.conn.writer.flush_all().await?;
             let payload = self.conn.reader.next().await?;
             let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
-            decode_answer(payload).map_err(|error| LinkConnectionError::Broken(error.to_string()))
+            decode_answer(payload).map_err(|error| LinkConnectionError::Protocol(error.to_string()))
         };
-        let answer = timeout(time_limit, answer).await.map_err(|_| LinkConnectionError::Late)??;
+        let answer =
+            timeout(time_limit, answer).await.map_err(|_| LinkConnectionError::Timeout)??;
         self.round_trip = begin.elapsed();
         Ok(answer)
     }
@@ -184,12 +187,12 @@ impl LinkConnection {
     }
 }
 
-/// The error for an answer that does not fit the request, or that refuses it.
+/// The error for a refusal, or for an answer of the wrong kind.
 #[must_use]
 pub fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
     match answer {
         LinkAnswer::Refused(refused) => LinkConnectionError::Refused(refused.clone()),
-        _ => LinkConnectionError::Broken("it does not fit the request".to_owned()),
+        _ => LinkConnectionError::Protocol("it does not match the request".to_owned()),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Discovery of other clusters on the leader, without I/O: which addresses it checks, and which of
-//! its findings enter the log. A quiet network costs next to nothing, and unknown clusters can
-//! cause only little load.
+//! its findings enter the log. Unchanged clusters are logged rarely, and the load that unknown
+//! clusters can cause is bounded.
 
 use super::announcement::is_address;
 use crate::chat::command::{Command, ObserveCluster, TrustCluster};
@@ -11,7 +11,7 @@ use crate::tls::Fingerprint;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// This cluster, and what it knows at one moment.
+/// A snapshot of this cluster's identity and links.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LocalView {
     /// Its current ID and the former ones.
@@ -27,7 +27,7 @@ pub(crate) struct LocalView {
     pub now_ms: u64,
 }
 
-/// A check of an address, to be made.
+/// An address to check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Probe {
     pub address: String,
@@ -57,7 +57,7 @@ pub(crate) struct ClusterDiscovery {
     trust_new: bool,
     begun: Instant,
     /// When each address was last checked, and whether a cluster answered.
-    looked: BTreeMap<String, (Instant, bool)>,
+    probed: BTreeMap<String, (Instant, bool)>,
     /// Other servers of trusted clusters, as last announced.
     others: BTreeMap<ClusterId, Vec<String>>,
     /// Where the next round of checks begins.
@@ -65,22 +65,22 @@ pub(crate) struct ClusterDiscovery {
 }
 
 impl ClusterDiscovery {
-    /// This node leads since `now`.
+    /// `now` is when this node became the leader.
     #[must_use]
     pub(crate) fn new(configured: Vec<String>, trust_new: bool, now: Instant) -> Self {
         Self {
             configured,
             trust_new,
             begun: now,
-            looked: BTreeMap::new(),
+            probed: BTreeMap::new(),
             others: BTreeMap::new(),
             turn: 0,
         }
     }
 
     /// The addresses to check now: configured ones, and those of trusted clusters that cannot be
-    /// reached, were not heard for a while or have not announced their servers. No other address is
-    /// ever connected to.
+    /// reached, have been silent for a while or have not announced their servers. No other address
+    /// is ever connected to.
     pub(crate) fn probes(&mut self, known: &LocalView, now: Instant) -> Vec<Probe> {
         let mut wanted: Vec<Probe> = Vec::new();
         for link in known.links.iter().filter(|link| link.is_open()) {
@@ -107,7 +107,7 @@ impl ClusterDiscovery {
             urgent: false,
         }));
         let kept: BTreeSet<&String> = wanted.iter().map(|probe| &probe.address).collect();
-        self.looked.retain(|address, _| kept.contains(address));
+        self.probed.retain(|address, _| kept.contains(address));
         wanted.retain(|probe| self.is_due(probe, now));
         let mut asked = BTreeSet::new();
         wanted.retain(|probe| asked.insert(probe.address.clone()));
@@ -122,11 +122,11 @@ impl ClusterDiscovery {
 
     /// Records the result of a check.
     pub(crate) fn on_probe(&mut self, probe: &Probe, found: bool, now: Instant) {
-        self.looked.insert(probe.address.clone(), (now, found));
+        self.probed.insert(probe.address.clone(), (now, found));
     }
 
     fn is_due(&self, probe: &Probe, now: Instant) -> bool {
-        let Some((at, found)) = self.looked.get(&probe.address) else { return true };
+        let Some((at, found)) = self.probed.get(&probe.address) else { return true };
         let rests = *found && !probe.urgent;
         let pause = if rests { limits::PROBE_INTERVAL } else { limits::DISCOVERY_INTERVAL };
         now.saturating_duration_since(*at) >= pause
@@ -134,7 +134,7 @@ impl ClusterDiscovery {
 
     /// Whether nobody answered when this address was last checked.
     fn is_unreachable(&self, address: &str) -> bool {
-        self.looked.get(address).is_some_and(|(_, found)| !found)
+        self.probed.get(address).is_some_and(|(_, found)| !found)
     }
 
     /// The commands to propose after a round that discovered these clusters.
@@ -145,7 +145,7 @@ impl ClusterDiscovery {
         now: Instant,
     ) -> Vec<Command> {
         let mut commands = Vec::new();
-        let mut strangers = 0;
+        let mut untrusted = 0;
         for mut announcement in announcements {
             if known.ids.contains(&announcement.cluster.cluster)
                 || announcement.cluster.key == known.key
@@ -166,15 +166,15 @@ impl ClusterDiscovery {
                 others.truncate(limits::LINK_SERVERS);
                 self.others.insert(id, others);
             }
-            if !self.is_news(&known, row, &mut announcement) {
+            if !self.should_log(&known, row, &mut announcement) {
                 continue;
             }
-            strangers += usize::from(!is_open);
+            untrusted += usize::from(!is_open);
             let room = row.is_some() || known.links.len() < limits::LINKS;
-            if !room || (!is_open && strangers > limits::ANNOUNCEMENTS_PER_ROUND) {
+            if !room || (!is_open && untrusted > limits::ANNOUNCEMENTS_PER_ROUND) {
                 continue;
             }
-            note(&mut known, at, &announcement.cluster);
+            update_view(&mut known, at, &announcement.cluster);
             commands.push(Command::ObserveCluster(announcement.cluster));
         }
         let trusted: BTreeSet<_> =
@@ -183,29 +183,29 @@ impl ClusterDiscovery {
         if self.trust_new {
             commands.extend(trust_new(&mut known));
         }
-        // A new leader may not have heard all clusters yet.
+        // A new leader may not have heard from all clusters yet.
         if now.saturating_duration_since(self.begun) >= limits::ANNOUNCEMENT_REFRESH {
             commands.extend(forget(&known));
         }
         commands
     }
 
-    /// Whether the log should record this. A check never changes a cluster's address while the
-    /// known one may still be right.
-    fn is_news(
+    /// Whether the announcement should be logged. The result of a check keeps the cluster's known
+    /// address, unless that is unreachable.
+    fn should_log(
         &self,
         known: &LocalView,
         row: Option<&Link>,
         announcement: &mut Announcement,
     ) -> bool {
         let Some(row) = row else { return true };
-        let hear = &mut announcement.cluster;
+        let observed = &mut announcement.cluster;
         if !announcement.by_answer && !self.is_unreachable(&row.address) && !row.address.is_empty()
         {
-            hear.address.clone_from(&row.address);
+            observed.address.clone_from(&row.address);
         }
-        hear.address != row.address
-            || hear.name != row.name
+        observed.address != row.address
+            || observed.name != row.name
             || is_older(known, row, limits::ANNOUNCEMENT_REFRESH)
     }
 }
@@ -214,27 +214,27 @@ fn is_older(known: &LocalView, link: &Link, age: Duration) -> bool {
     u128::from(known.now_ms.saturating_sub(link.heard_ms)) >= age.as_millis()
 }
 
-/// Updates the rows as the command will.
-fn note(known: &mut LocalView, at: Option<usize>, hear: &ObserveCluster) {
+/// Updates the local view as applying the command will update the state.
+fn update_view(known: &mut LocalView, at: Option<usize>, observed: &ObserveCluster) {
     let heard_ms = known.now_ms;
     if let Some(row) = at.and_then(|at| known.links.get_mut(at)) {
-        row.address.clone_from(&hear.address);
-        row.name.clone_from(&hear.name);
+        row.address.clone_from(&observed.address);
+        row.name.clone_from(&observed.name);
         row.heard_ms = heard_ms;
         return;
     }
     known.links.push(Link {
-        cluster: hear.cluster,
-        name: hear.name.clone(),
-        key: hear.key,
-        address: hear.address.clone(),
+        cluster: observed.cluster,
+        name: observed.name.clone(),
+        key: observed.key,
+        address: observed.address.clone(),
         heard_ms,
         ..Link::default()
     });
 }
 
-/// Trusts every new cluster, under its own name if that is free. Never one whose key is already
-/// known: an administrator must decide about that one.
+/// Trusts every new cluster, under its own name, unless that is taken. Skips a cluster whose key is
+/// already known under another ID: an administrator must decide about it.
 fn trust_new(known: &mut LocalView) -> Vec<Command> {
     let mut commands = Vec::new();
     for at in 0..known.links.len() {

@@ -30,10 +30,10 @@ pub(crate) enum GuestError {
     /// The guest's cluster did not sign this certificate, or the device does not hold the key in
     /// it.
     Unproven(&'static str),
-    /// The guest's cluster accepts nobody through this one.
+    /// The guest's cluster refuses connections that this cluster relays.
     HomeRefuses(String),
     /// The guest's cluster cannot be reached now.
-    Away(String),
+    HomeUnreachable(String),
     /// Too many guests of that cluster or of that user are here already.
     Full,
 }
@@ -59,7 +59,7 @@ impl GuestError {
                 Refusal::NotLinked,
                 format!("your cluster accepts no users through this one: {why}"),
             ),
-            Self::Away(why) => (Refusal::Unreachable, why.clone()),
+            Self::HomeUnreachable(why) => (Refusal::Unreachable, why.clone()),
             Self::Full => (
                 Refusal::Overloaded,
                 "too many users of other clusters are connected here".to_owned(),
@@ -116,11 +116,14 @@ pub(crate) async fn connect_home(
     link: &Link,
     user: UserId,
 ) -> Result<Stream, GuestError> {
-    let away = |why: &dyn std::fmt::Display| {
-        GuestError::Away(format!("{} cannot be reached from here: {why}", printable(&link.alias)))
+    let home_unreachable = |why: &dyn std::fmt::Display| {
+        GuestError::HomeUnreachable(format!(
+            "{} cannot be reached from here: {why}",
+            printable(&link.alias)
+        ))
     };
     let refused = |error: LinkConnectionError| match error.reason() {
-        Some(LinkReason::Busy | LinkReason::Generation) | None => away(&error),
+        Some(LinkReason::Busy | LinkReason::Generation) | None => home_unreachable(&error),
         Some(_) => GuestError::HomeRefuses(printable(&error.to_string()).into_owned()),
     };
     let mut connection = connect_cluster(local, statuses, link).await.map_err(refused)?;
@@ -132,26 +135,26 @@ pub(crate) async fn connect_home(
         other => return Err(refused(dial::unexpected_answer(&other))),
     }
     let conn = connection.into_conn();
-    whole(conn.reader, conn.writer).await.map_err(|error: ConnError| away(&error))
+    whole(conn.reader, conn.writer).await.map_err(|error: ConnError| home_unreachable(&error))
 }
 
-/// Connects to the server that the log has, or else to another one of its cluster that this node
-/// knows: the guest may come before the log is updated.
+/// Connects to the address in the link's row, or else to another known server of that cluster,
+/// because the row may be out of date.
 async fn connect_cluster(
     local: &dyn LocalCluster,
     statuses: &LinkStatuses,
     link: &Link,
 ) -> Result<LinkConnection, LinkConnectionError> {
     let error = match dial::connect(local, link).await {
-        Err(error @ (LinkConnectionError::Unreachable(_) | LinkConnectionError::Late)) => error,
+        Err(error @ (LinkConnectionError::Unreachable(_) | LinkConnectionError::Timeout)) => error,
         other => return other,
     };
     let others = statuses.of(link.number).servers;
     let key = Fingerprint::from(link.key);
     let others = others.iter().filter(|address| **address != link.address);
-    let lines = others.map(|address| dial::dial(local, address, key, Some(link.cluster)));
-    let mut lines: FuturesUnordered<_> = lines.collect();
-    while let Some(connection) = lines.next().await {
+    let attempts = others.map(|address| dial::dial(local, address, key, Some(link.cluster)));
+    let mut attempts: FuturesUnordered<_> = attempts.collect();
+    while let Some(connection) = attempts.next().await {
         if connection.is_ok() {
             return connection;
         }

@@ -25,13 +25,13 @@ pub struct LinkStatus {
     pub connection: ConnectionState,
     /// How long the last answer took.
     pub round_trip: Option<Duration>,
-    /// Position of the other cluster's last export, as it last said.
+    /// Position of the other cluster's last export, as it last reported.
     pub theirs: Option<u64>,
-    /// Position up to which the other cluster has pulled from here, as it last told this node, and
-    /// when.
+    /// Position up to which the other cluster has pulled from here, and when it reported that to
+    /// this node.
     pub taken: Option<(u64, Instant)>,
-    /// `host:port` of its servers, as one of them told this node when a guest was last relayed; at
-    /// most [`crate::limits::LINK_SERVERS`].
+    /// `host:port` of its servers, as reported when a guest was last relayed; at most
+    /// [`crate::limits::LINK_SERVERS`].
     pub servers: Vec<String>,
     /// Number of answers that broke the protocol.
     pub broken: u64,

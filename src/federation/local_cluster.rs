@@ -1,4 +1,4 @@
-//! This cluster, as federation needs it.
+//! The interface through which federation reads and changes this cluster.
 
 use crate::chat::command::Command;
 use crate::chat::ids::{ClusterId, UserId};
@@ -23,7 +23,7 @@ pub struct LocalIdentity {
     pub features: u64,
 }
 
-/// This cluster, as federation needs it. The answers show what this node has applied.
+/// This cluster's state, as far as this node has applied the log, and a way to propose commands.
 #[async_trait]
 pub trait LocalCluster: Send + Sync + 'static {
     /// `None` until the cluster is founded.
@@ -57,14 +57,14 @@ pub trait LocalCluster: Send + Sync + 'static {
     /// Proposes a command; false if it is not accepted now.
     fn propose(&self, command: &Command) -> bool;
 
-    /// Changes whenever the data about another cluster does.
+    /// Signals each change of a link's row, including new exports.
     fn changed(&self) -> watch::Receiver<u64>;
 
-    /// Which users of this cluster are online, of those who talk with users of the other one.
+    /// The presence of local users who have a conversation with a user of the other cluster.
     fn presence(&self, _link: &Link) -> LinkPresence {
         LinkPresence::default()
     }
 
-    /// Handles what the other cluster says about its users.
+    /// Handles the presence that the other cluster reports for its users.
     fn on_presence(&self, _link: &Link, _presence: &LinkPresence) {}
 }

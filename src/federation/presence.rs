@@ -7,7 +7,8 @@ use crate::limits;
 use crate::wire::link::{LinkAnswer, LinkAsk};
 use std::time::Instant;
 
-/// Asks if that is due. `next` is when to ask again; `None` if the other cluster cannot answer.
+/// Requests the other cluster's presence if it is due. `next` is when to ask again; `None` if the
+/// other cluster does not support the request.
 pub(super) async fn ask(
     local: &dyn LocalCluster,
     connection: &mut LinkConnection,

@@ -23,7 +23,7 @@ pub(crate) async fn run(local: &dyn LocalCluster, statuses: &LinkStatuses, clust
         }
         let ended = session(local, statuses, &link, &mut pause).await;
         statuses.note(link.number, |now| {
-            if let Err(LinkConnectionError::Broken(_)) = &ended {
+            if let Err(LinkConnectionError::Protocol(_)) = &ended {
                 now.broken += 1;
             }
             now.connection = ended
@@ -54,21 +54,21 @@ async fn session(
     pause: &mut Duration,
 ) -> Result<(), LinkConnectionError> {
     let own_features = || local.identity().map_or(0, |own| own.features);
-    let told = own_features();
+    let announced = own_features();
     let mut connection = dial::connect(local, link).await?;
     statuses.note(link.number, |now| {
         now.connection = ConnectionState::Up;
         now.round_trip = Some(connection.round_trip);
     });
     let mut next_presence = Some(Instant::now());
-    while let Some(link) = trusted(local, link.cluster).filter(|_| told == own_features()) {
-        serve::learn(local, &link, connection.features);
+    while let Some(link) = trusted(local, link.cluster).filter(|_| announced == own_features()) {
+        serve::record_features(local, &link, connection.features);
         let answer = pull(&mut connection, &link).await?;
         if let LinkAnswer::Exports(exports) = &answer {
-            if exports.items.iter().any(|item| item.needs() & !told != 0) {
+            if exports.items.iter().any(|item| item.needs() & !announced != 0) {
                 // Servers that are not upgraded yet would stop at such an import.
-                let text = "it sends a kind of data that needs an upgrade of this cluster";
-                return Err(LinkConnectionError::Broken(text.to_owned()));
+                let text = "it sends data that this cluster does not support: upgrade this cluster";
+                return Err(LinkConnectionError::Protocol(text.to_owned()));
             }
             *pause = limits::LINK_RETRY;
             statuses.note(link.number, |now| now.theirs = Some(exports.last));
@@ -87,7 +87,7 @@ async fn session(
                 sleep(wait).await;
                 statuses.note(link.number, |now| now.connection = ConnectionState::Up);
             }
-            PullStep::Broken(why) => return Err(LinkConnectionError::Broken(why)),
+            PullStep::Protocol(why) => return Err(LinkConnectionError::Protocol(why)),
         }
         presence::ask(local, &mut connection, &link, &mut next_presence).await?;
     }

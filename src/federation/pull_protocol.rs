@@ -1,5 +1,5 @@
-//! What the leader does with the answers of another cluster, without I/O: it requests exports from
-//! where this cluster's log stands, proposes those that continue it, and reports what is wrong.
+//! What the leader does with the answers of another cluster, without I/O: it requests exports after
+//! the last imported position, proposes those that follow it, and reports protocol errors.
 
 use crate::chat::command::{Command, Import};
 use crate::chat::link::{Link, Stop};
@@ -17,10 +17,10 @@ pub(crate) enum PullStep {
     /// Ask again after this time, for this reason.
     Wait(Duration, String),
     /// The answer broke the protocol: close the connection, and try again after a while.
-    Broken(String),
+    Protocol(String),
 }
 
-/// The next request for this link, as it is in this cluster's log.
+/// The next request, from the link's committed import position.
 #[must_use]
 pub(crate) fn ask(link: &Link) -> LinkAsk {
     LinkAsk::Pull(Pull {
@@ -32,7 +32,7 @@ pub(crate) fn ask(link: &Link) -> LinkAsk {
     })
 }
 
-/// Decides what follows from an answer to [`ask`]. `link` is the one that the request was made
+/// Decides the next step after an answer to [`ask`]. `link` is the one that the request was made
 /// with.
 #[must_use]
 pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
@@ -43,7 +43,7 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
             let follows = exports.first == at.position + 1 && exports.generation == at.generation;
             let last = at.position.checked_add(exports.items.len() as u64);
             if !follows || last.is_none_or(|last| last > exports.last) {
-                return PullStep::Broken(
+                return PullStep::Protocol(
                     "its exports do not start at the requested position".to_owned(),
                 );
             }
@@ -70,9 +70,9 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
                 PullStep::Wait(wait.clamp(limits::LINK_RETRY, limits::LINK_RETRY_MAX), refused.text)
             }
             LinkReason::NotTrusted => PullStep::Wait(limits::LINK_RETRY_MAX, refused.text),
-            _ => PullStep::Broken(format!("it refuses: {}", refused.text)),
+            _ => PullStep::Protocol(format!("it refuses: {}", refused.text)),
         },
-        _ => PullStep::Broken("it does not fit the request".to_owned()),
+        _ => PullStep::Protocol("it does not match the request".to_owned()),
     }
 }
 
@@ -122,7 +122,7 @@ mod tests {
             let next = on_answer(&link, LinkAnswer::Exports(exports.clone()));
             let expected = match (follows && last <= exports.last, exports.before == at.hash) {
                 (false, _) => {
-                    assert!(matches!(next, PullStep::Broken(_)), "{next:?}");
+                    assert!(matches!(next, PullStep::Protocol(_)), "{next:?}");
                     return;
                 }
                 (true, false) => {
@@ -162,7 +162,7 @@ mod tests {
         let rewind = Some(Command::Rewind { cluster, generation: 3 });
         assert_eq!(proposes(refused(LinkReason::Generation, 3, 0)), rewind);
         let earlier = refused(LinkReason::Generation, 2, 0);
-        assert!(matches!(earlier, PullStep::Broken(_)), "{earlier:?}");
+        assert!(matches!(earlier, PullStep::Protocol(_)), "{earlier:?}");
         for (asked, given) in [(0, limits::LINK_RETRY), (u32::MAX, limits::LINK_RETRY_MAX)] {
             let busy = refused(LinkReason::Busy, 0, asked);
             assert_eq!(busy, PullStep::Wait(given, String::new()));

@@ -1,5 +1,5 @@
-//! Answers another cluster: authenticates it, sends it exports, and resolves user names. Only one
-//! page at a time is kept for it, and nothing that it could have made up is signed or sent.
+//! Answers another cluster: authenticates it, sends it exports, and resolves user names. At most
+//! one page is held in memory for it, and nothing that it supplied is ever signed.
 
 use super::link_statuses::LinkStatuses;
 use super::local_cluster::{LocalCluster, LocalIdentity};
@@ -32,11 +32,11 @@ const MAX_POLL_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "there is one, at the end of a conversation")]
 pub(crate) enum SessionEnd {
-    /// The connection is over.
+    /// The connection is closed.
     Over,
     /// From now on the connection belongs to a device of a user of this cluster.
     Relay {
-        /// The device's user, as the other cluster says.
+        /// The device's user, as claimed by the other cluster.
         user: UserId,
         /// The other cluster, which relays the connection.
         by: Link,
@@ -81,8 +81,8 @@ fn authenticate(
     known.map(|link| (link, hello.features))
 }
 
-/// Serves another cluster until it disconnects. `challenge` is what it had to sign. `known` is
-/// called once it is authenticated.
+/// Serves another cluster until it disconnects. `challenge` is what it had to sign.
+/// `on_authenticated` is called once it is authenticated.
 ///
 /// # Errors
 /// The connection is lost, or a message cannot be read.
@@ -91,7 +91,7 @@ pub(crate) async fn run(
     statuses: &LinkStatuses,
     (reader, writer): (&mut Reader, &mut Writer),
     challenge: &Challenge,
-    known: impl FnOnce(),
+    on_authenticated: impl FnOnce(),
 ) -> Result<SessionEnd, ConnError> {
     let link = timeout(limits::LOGIN_TIME, hello(local, reader, challenge)).await;
     let (link, features) = match link.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? {
@@ -101,10 +101,10 @@ pub(crate) async fn run(
             return Ok(SessionEnd::Over);
         }
     };
-    known();
+    on_authenticated();
     let own_features = || local.identity().map_or(0, |own| own.features);
-    let told = own_features();
-    send(writer, &LinkAnswer::Hello { version: link::VERSION, features: told }).await?;
+    let announced = own_features();
+    send(writer, &LinkAnswer::Hello { version: link::VERSION, features: announced }).await?;
     loop {
         let silent = limits::LINK_WAIT * 4;
         let next = timeout(silent, reader.next()).await;
@@ -119,9 +119,9 @@ pub(crate) async fn run(
         };
         let answer = match decode_ask(payload) {
             // The other cluster reconnects, and learns this one's new features.
-            Ok(LinkAsk::Pull(_)) if told != own_features() => return Ok(SessionEnd::Over),
+            Ok(LinkAsk::Pull(_)) if announced != own_features() => return Ok(SessionEnd::Over),
             Ok(LinkAsk::Pull(pull)) => {
-                learn(local, &link, features);
+                record_features(local, &link, features);
                 statuses.note(link.number, |now| now.taken = Some((pull.position, Instant::now())));
                 let answer = exports(local, link, &pull).await;
                 only_known(answer, features)
@@ -139,7 +139,7 @@ pub(crate) async fn run(
             Err(_) => refused(LinkReason::Unknown, "this cluster does not know this request"),
         };
         let bytes = send(writer, &answer).await?;
-        // Limits the rate, so that a cluster that reads much costs the users here little.
+        // Limits the rate, so that a cluster that pulls a lot does not slow down local users.
         sleep(Duration::from_secs_f64(bytes as f64 / limits::LINK_BYTES_PER_SECOND)).await;
     }
 }
@@ -147,7 +147,7 @@ pub(crate) async fn run(
 /// Records the features that the other cluster reports. Bits are never cleared, because a server
 /// that has just started may not know its cluster's features yet. Repeated with the next pull if
 /// the proposal is lost.
-pub(super) fn learn(local: &dyn LocalCluster, link: &Link, features: u64) {
+pub(super) fn record_features(local: &dyn LocalCluster, link: &Link, features: u64) {
     // If this cluster has any feature, all its servers support `SetLinkFeatures`.
     let has_features = local.identity().is_some_and(|own| own.features != 0);
     if has_features && features & !link.features != 0 {
@@ -160,8 +160,8 @@ async fn send(writer: &mut Writer, answer: &LinkAnswer) -> Result<usize, ConnErr
     let payload = encode_answer(answer);
     let bytes = payload.len();
     writer.push_shared(payload);
-    let told = timeout(limits::LINK_WAIT * 4, writer.flush_all()).await;
-    told.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
+    let flushed = timeout(limits::LINK_WAIT * 4, writer.flush_all()).await;
+    flushed.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
     Ok(bytes)
 }
 
@@ -176,7 +176,7 @@ fn resolve(local: &dyn LocalCluster, name: &str) -> LinkAnswer {
 /// The exports after a position. Waits for them if there are none yet.
 async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkAnswer {
     let Some(LocalIdentity { generation, .. }) = local.identity() else {
-        return busy("not founded yet");
+        return busy("this cluster is not founded yet");
     };
     if pull.generation != generation {
         return LinkAnswer::Refused(LinkRefused {
@@ -185,7 +185,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
             } else {
                 LinkReason::RolledBack
             },
-            text: format!("this is generation {generation}"),
+            text: format!("this cluster is in generation {generation}"),
             retry_ms: 0,
             generation,
         });
@@ -194,7 +194,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
     if pull.position > link.exported.position {
         // This replica may be behind.
         if !local.catch_up().await {
-            return busy("no majority answers here");
+            return busy("this cluster has no majority");
         }
         link = local.link(link.cluster).unwrap_or(link);
         if pull.position > link.exported.position {
@@ -229,7 +229,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
             return answer;
         }
         if begin.elapsed() > STORE_TIMEOUT {
-            return busy("not written yet");
+            return busy("the exports are not stored yet");
         }
         drop(timeout(MAX_POLL_INTERVAL, changed.changed()).await);
     }
@@ -242,7 +242,7 @@ fn only_known(answer: LinkAnswer, features: u64) -> LinkAnswer {
     let is_known = |item: &&Export| item.needs() & !features == 0;
     let known = exports.items.iter().take_while(is_known).count();
     if known == 0 && !exports.items.is_empty() {
-        return busy("rooms or edited messages wait: your cluster must be upgraded first");
+        return busy("upgrade your cluster: it does not support the exports that are waiting");
     }
     exports.items.truncate(known);
     LinkAnswer::Exports(exports)
@@ -277,9 +277,9 @@ fn collect(
 ) -> Option<(ChainHash, Vec<Export>)> {
     let (mut at, mut items) = (None, Vec::new());
     for (first, value) in values {
-        let (before, told) = stored::decode_exports(value.clone()).ok()?;
+        let (before, decoded) = stored::decode_exports(value.clone()).ok()?;
         let mut hash = before;
-        for (export, place) in told.into_iter().zip(*first..=last) {
+        for (export, place) in decoded.into_iter().zip(*first..=last) {
             if place == position + 1 {
                 at = Some(hash);
             }

@@ -35,10 +35,10 @@ use std::fmt::Debug;
 
 /// Memory limit of a decoded value, as a multiple of the longest input.
 const TIMES: usize = 8;
-/// The same for frames from servers. They hold chat messages of a few bytes, which take more space
-/// in memory than on the wire.
+/// The factor for frames from servers. They hold chat messages of a few bytes, which take more
+/// space in memory than on the wire.
 const TIMES_SERVER: usize = 16;
-/// The same for messages between servers and for stored data, where the sender is trusted. The
+/// The factor for messages between servers and for stored data, where the sender is trusted. The
 /// number of empty values is not limited: each takes two bytes on the wire, and the size of its
 /// type in memory. The factor covers the largest of these types.
 const TIMES_OWN: usize = 400;

@@ -27,6 +27,6 @@ pub struct DeviceCertificate {
     pub until_ms: u64,
     /// Node ID of the signing server.
     pub seat: u32,
-    /// By that server, see [`super::proof::certificate`].
+    /// That server's signature, see [`super::proof::certificate`].
     pub signature: Bytes,
 }

@@ -119,7 +119,7 @@ codes! {
         Candidate = "candidate",
         Leader = "leader",
         Learner = "learner",
-        /// It waits for its database and takes no part.
+        /// The server waits for its database and does not take part in Raft.
         Down = "down",
     }
 }
@@ -146,7 +146,7 @@ codes! {
         Elected = "elected",
         /// This node stopped leading.
         SteppedDown = "stepped_down",
-        /// This node follows another leader than before, or hears the same one again.
+        /// This node follows a new leader, or hears from the previous one again.
         NewLeader = "new_leader",
         /// This node no longer knows a leader.
         LostLeader = "lost_leader",
@@ -158,7 +158,7 @@ codes! {
         Drain = "drain",
         Started = "started",
         Stopping = "stopping",
-        /// Audit trail only: an administrator gave this node a command.
+        /// Audit trail only: an administrator ran a command on this node.
         Admin = "admin",
         /// Audit trail only: a user logged in here.
         Login = "login",

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout_at;
 
-/// Why a connection gives no more frames.
+/// Why no more frames can be read from a connection.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnError {
     /// The connection is lost; connect again.
@@ -93,8 +93,8 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         self.pace = Some(MinimumRate::default());
     }
 
-    /// Extends the time limit by a time in which nobody read, because the sender is not to blame
-    /// for it.
+    /// Extends the deadline by a period in which this side did not read, since the sender did not
+    /// cause that delay.
     pub fn extend_deadline(&mut self, unread: Duration) {
         if let Some(pace) = &mut self.pace {
             pace.extend_deadline(unread);
@@ -157,12 +157,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 }
 
-/// Writes frames, and keeps what the stream has not taken yet.
+/// Writes frames, and buffers what the stream has not accepted yet.
 #[derive(Debug)]
 pub struct FrameWriter<W> {
     inner: W,
     out: Outgoing,
-    /// The stream may still hold bytes that it has taken, as an encrypting stream does.
+    /// The stream needs a flush: it may still buffer accepted bytes, as a TLS stream does.
     dirty: bool,
 }
 
@@ -183,14 +183,15 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
         self.out.push_shared(payload);
     }
 
-    /// Bytes queued and not yet taken by the stream; 1 if it has taken all but may still hold some.
+    /// Queued bytes that the stream has not accepted yet; 1 if it has accepted all but needs a
+    /// flush.
     #[must_use]
     pub fn pending(&self) -> usize {
         self.out.remaining().max(usize::from(self.dirty))
     }
 
-    /// Writes as much as the stream takes, waiting until it takes some, and returns the number of
-    /// bytes. Returns 0 at once if nothing is pending, so check [`FrameWriter::pending`] before
+    /// Writes as much as the stream accepts, waiting until it accepts some, and returns the number
+    /// of bytes. Returns 0 at once if nothing is pending, so check [`FrameWriter::pending`] before
     /// using it in `select!`. Cancel-safe.
     pub async fn flush_some(&mut self) -> io::Result<usize> {
         if self.out.has_remaining() {
@@ -199,7 +200,7 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
                 return Err(io::ErrorKind::WriteZero.into());
             }
             self.dirty = true;
-            self.push_through().await?;
+            self.try_flush().await?;
             return Ok(written);
         }
         if self.dirty {
@@ -210,7 +211,7 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     }
 
     /// Flushes as much as possible without waiting.
-    async fn push_through(&mut self) -> io::Result<()> {
+    async fn try_flush(&mut self) -> io::Result<()> {
         let Self { inner, dirty, .. } = self;
         poll_fn(|cx| {
             let flushed = Pin::new(&mut *inner).poll_flush(cx)?;

@@ -158,7 +158,7 @@ impl TryFrom<pb::ServerAddress> for ServerAddress {
     }
 }
 
-/// Empty for no slot.
+/// An empty field decodes to the empty set.
 pub(super) fn slots(bytes: &[u8]) -> Result<Slots, WireError> {
     fixed_or_zero(bytes, "slots").map(Slots)
 }

@@ -73,8 +73,7 @@ pub fn encode_question(question: &Question) -> Bytes {
 }
 
 /// Decodes a question. Rejects one that is shorter than [`limits::DISCOVERY_MIN_BYTES`]: its answer
-/// could be longer, and a forged sender address would then send more to others than the attacker
-/// sends.
+/// could be longer, which would allow amplification attacks with a forged sender address.
 pub fn decode_question(datagram: &[u8]) -> Result<Question, WireError> {
     if datagram.len() < limits::DISCOVERY_MIN_BYTES {
         return Err(WireError::Field("padding"));

@@ -1,4 +1,4 @@
-//! What `rustchat irc` and a server tell each other.
+//! The messages between `rustchat irc` and a server.
 
 use super::convert::{bytes, device, fixed, port};
 use super::{WireError, pb};
@@ -11,7 +11,7 @@ pub struct NewToken {
     /// BLAKE3 hash of the token.
     pub token_hash: [u8; 32],
     pub label: String,
-    /// An IRC client with this token is not sent what it has missed.
+    /// An IRC client with this token gets no replay of missed messages.
     pub no_replay: bool,
 }
 

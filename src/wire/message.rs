@@ -112,14 +112,14 @@ pub enum ClientMsg {
         /// The last member that the client has.
         after: Option<UserId>,
     },
-    /// Looks for messages. Answered with `Matches`, any number of times, and `Searched`. Ends the
-    /// search before it.
+    /// Looks for messages. Answered with `Matches`, any number of times, and `Searched`. Cancels
+    /// the previous search.
     Search(Search),
     /// Ends a search without a further answer.
     StopSearch {
         request: u32,
     },
-    /// What the user shares with others, and wants to know of them.
+    /// Sets whether the user shares their presence, and receives that of others.
     SetPresence {
         /// Others may see that the user is online, and where they are writing.
         visible: bool,
@@ -205,7 +205,7 @@ pub enum ServerMsg {
     RoomList {
         request: u32,
         rooms: Vec<ConversationInfo>,
-        /// The list goes on.
+        /// More pages follow.
         more: bool,
     },
     /// Answer to `Members`.
@@ -213,7 +213,7 @@ pub enum ServerMsg {
         request: u32,
         room: ConversationId,
         members: Vec<Member>,
-        /// The list goes on.
+        /// More pages follow.
         more: bool,
     },
     /// Part of the answer to `Search`.
@@ -247,7 +247,7 @@ pub enum ServerMsg {
     Pong(u64),
     /// The server's view of the cluster; sent again when it changes.
     Cluster(ClusterState),
-    /// New features, instead of those in the welcome: all servers are upgraded.
+    /// Replaces the feature bits of the welcome, once all servers are upgraded.
     Features(u64),
 }
 
@@ -263,31 +263,31 @@ pub enum Purpose {
     Link,
     /// Connect a device of another cluster to its own cluster.
     Visit,
-    /// Give admin commands: after the login, the connection carries HTTP.
+    /// Run admin commands: after the login, the connection carries HTTP.
     Admin,
 }
 
-/// Feature bit of a hello: the client knows rooms.
+/// Feature bit of a hello: the client supports rooms.
 pub const ROOMS: u64 = 2;
-/// Feature bit of a hello: the client knows edits, deletions and reactions. Others get them as
-/// texts.
+/// Feature bit of a hello: the client supports edits, deletions and reactions. Other clients get
+/// them as texts.
 pub const EDITS: u64 = 4;
-/// Feature bit of a welcome: the server knows rooms. It refuses requests about them until all
+/// Feature bit of a welcome: the server supports rooms. It refuses requests about them until all
 /// servers are upgraded.
 pub const HAS_ROOMS: u64 = 8;
 /// Feature bit of a welcome: the cluster accepts edits, deletions and reactions, because all
 /// servers are upgraded.
 pub const HAS_EDITS: u64 = 16;
-/// Feature bit of a welcome: the server knows `Search`.
+/// Feature bit of a welcome: the server supports `Search`.
 pub const HAS_SEARCH: u64 = 32;
-/// Feature bit of a hello: the client wants to be told who is online.
+/// Feature bit of a hello: the client wants presence updates.
 pub const PRESENCE: u64 = 8;
-/// Feature bit of a welcome: the server knows [`ClientMsg::SetPresence`] and
+/// Feature bit of a welcome: the server supports [`ClientMsg::SetPresence`] and
 /// [`ClientMsg::Writing`].
 pub const HAS_PRESENCE: u64 = 64;
 /// Feature bit of a hello: the client knows the refusals about disabled accounts and quotas.
 pub const ACCOUNTS: u64 = 16;
-/// Feature bit of a welcome: the server knows the requests about tokens for IRC.
+/// Feature bit of a welcome: the server supports the requests about tokens for IRC.
 pub const HAS_TOKENS: u64 = 128;
 
 /// The first message of a connection.
@@ -469,7 +469,7 @@ pub struct Ready {
 /// Messages of one device with consecutive numbers, all to one target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SendRun {
-    /// The group in which the numbers count.
+    /// The Raft group to which the send numbers belong.
     pub group: Group,
     /// Number of the first body.
     pub first_number: u64,
@@ -518,7 +518,7 @@ pub struct Fetch {
     pub conversation: ConversationId,
     pub from: u64,
     pub to: u64,
-    /// True for a quorum read, false for what the server has.
+    /// True for a quorum read, false for a local read.
     pub current: bool,
 }
 
@@ -536,7 +536,7 @@ pub struct Search {
     pub after_ms: u64,
     /// Committed before this time.
     pub before_ms: u64,
-    /// The most messages to return.
+    /// Maximum number of messages to return.
     pub limit: u32,
 }
 
@@ -592,7 +592,7 @@ pub struct RoomInfo {
     pub moderated: bool,
     /// Nobody may write.
     pub archived: bool,
-    /// New users are members at once.
+    /// New users join automatically.
     pub default: bool,
     /// New members see earlier messages, too.
     pub shared_history: bool,
@@ -610,7 +610,7 @@ pub struct RoomInfo {
     pub pushed_from: u64,
     /// Highest seq that the user has read.
     pub read: u64,
-    /// Number of messages after it, without notes.
+    /// Number of messages after `read`, without notes.
     pub unread: u64,
     /// How many of them mention the user, at most `limits::ROOM_MENTIONS`.
     pub mentions: u32,

@@ -23,7 +23,7 @@ impl MinimumRate {
         self.begun = self.begun.filter(|_| more).map(|(_, last)| (last, last));
     }
 
-    /// Extends the time limit by a time in which nobody read.
+    /// Extends the deadline by a period in which this side did not read.
     pub(super) fn extend_deadline(&mut self, unread: Duration) {
         self.begun = self.begun.map(|(first, last)| (first + unread, last + unread));
     }

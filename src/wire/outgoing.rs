@@ -40,7 +40,7 @@ impl Outgoing {
         self.pieces.push_back(payload);
     }
 
-    /// Closes the tail, so that later frames go into a new buffer and none grows by copying much.
+    /// Closes the tail, so that later frames go into a new buffer and no reallocation copies much.
     fn seal(&mut self) {
         self.pieces.push_back(std::mem::take(&mut self.tail).freeze());
     }
@@ -75,7 +75,7 @@ impl Buf for Outgoing {
     }
 
     fn advance(&mut self, mut count: usize) {
-        assert!(count <= self.length, "more is taken than there is");
+        assert!(count <= self.length, "advanced past the end of the queue");
         self.length = self.length.saturating_sub(count);
         if self.length == 0 {
             *self = Self::default();

@@ -1,4 +1,4 @@
-//! Who is online and who is writing, as servers tell their clients, each other and other clusters.
+//! Presence updates (who is online, who is writing) for clients, other servers and other clusters.
 //! None of it is stored.
 
 use super::{WireError, convert, pb};
@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// A user who is writing a message, by conversation.
 pub type Writer = (ConversationId, UserId);
 
-/// What a server tells a client about other users.
+/// A presence update for a client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PresenceNews {
     /// Whether these users are online now.
@@ -21,14 +21,14 @@ pub struct PresenceNews {
 }
 
 impl PresenceNews {
-    /// Adds later news.
+    /// Merges a later update into this one.
     pub fn merge(&mut self, later: Self) {
         self.users.extend(later.users);
         self.rooms.extend(later.rooms);
         self.writing.extend(later.writing);
     }
 
-    /// Takes what fits into one frame: everything but the users above this number.
+    /// Removes and returns the part for one frame: at most `users` users, and everything else.
     #[must_use]
     pub fn take(&mut self, users: usize) -> Self {
         let next = self.users.keys().nth(users).copied();
@@ -42,10 +42,10 @@ impl PresenceNews {
     }
 }
 
-/// What a server tells another one of its cluster: the users who are online there.
+/// A presence update for another server of the cluster: the users who are online at the sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PeerPresence {
-    /// Begins the whole list. Else the message has changes of it.
+    /// True if this message starts the full list, false if it has changes.
     pub all: bool,
     pub online: BTreeSet<UserId>,
     pub offline: BTreeSet<UserId>,
@@ -56,7 +56,7 @@ pub struct PeerPresence {
     pub writing: BTreeSet<Writer>,
 }
 
-/// What another cluster tells about its users who have a conversation with a user of this one.
+/// The presence of another cluster's users who have a conversation with a user of this one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LinkPresence {
     pub online: BTreeSet<UserId>,

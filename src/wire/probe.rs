@@ -27,7 +27,7 @@ mod field {
 #[derive(Clone, Debug, Default)]
 pub struct Probe {
     pattern: Pattern,
-    /// The only sender whose messages match, if any, also as a run encodes it.
+    /// If set, only this sender's messages match. Also holds the ID as it is encoded in a run.
     sender: Option<(UserId, Bytes)>,
 }
 
@@ -50,9 +50,9 @@ impl Probe {
     }
 
     /// The messages of an encoded `Runs` that match, each as a run of its own, in order. `space` is
-    /// overwritten; reuse it for the next value.
+    /// a scratch buffer; reuse it for the next value.
     pub fn find(&self, value: &[u8], space: &mut String) -> Result<Vec<Run>, WireError> {
-        // An unreadable value is decoded, because that names the damage.
+        // An unreadable value is decoded anyway, so that the decoder reports the error.
         if self.may_match(value, space) == Some(false) {
             return Ok(Vec::new());
         }

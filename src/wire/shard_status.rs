@@ -9,22 +9,22 @@ use bytes::Bytes;
 /// Which servers hold which slots, as one server sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShardStatus {
-    /// This server's setting, which the plan may not have yet. So is `copies`.
+    /// This and `copies` are this server's settings, which the plan may not reflect yet.
     pub capacity: u32,
     pub copies: u32,
     /// Number of plans so far.
     pub version: u64,
     /// The highest `copies` of all members, when the plan was made.
     pub planned_copies: u32,
-    /// The same, or fewer if fewer servers keep history.
+    /// `planned_copies`, or fewer if fewer servers keep history.
     pub needed_copies: u32,
     /// In order of their Raft IDs. Empty: every server has the whole history.
     pub servers: Vec<HolderView>,
-    /// Slots of which all copies were lost once.
+    /// Slots that have lost all their copies at some point.
     pub incomplete: Slots,
     /// History that this server has copied from others since it started.
     pub copied_bytes: u64,
-    /// Node ID of the server for which this one keeps log entries that it would else discard.
+    /// Node ID of the server for which this one keeps log entries that it would otherwise purge.
     pub log_held_for: Option<u32>,
 }
 
@@ -66,7 +66,8 @@ impl ShardStatus {
         self.servers.iter().filter(|server| server.is_up)
     }
 
-    /// The servers whose copies count. One that is back, but still away, lacks new messages.
+    /// The servers whose copies count. A server that is up again but still marked as away lacks new
+    /// messages.
     pub fn live(&self) -> impl Iterator<Item = &HolderView> {
         self.up().filter(|server| !server.is_away)
     }
@@ -130,8 +131,8 @@ impl ShardStatus {
     }
 }
 
-/// Whether the history lies where the members and their settings want it, by the status of all
-/// servers that are up.
+/// Whether the history is placed as the members and their settings require, judging by the statuses
+/// of all servers that are up.
 #[must_use]
 pub fn is_settled(statuses: &[&Status]) -> bool {
     let all = || statuses.iter().filter_map(|status| Some((*status, status.shards.as_ref()?)));
@@ -249,8 +250,8 @@ impl TryFrom<pb::HolderView> for HolderView {
 
 #[cfg(test)]
 impl ShardStatus {
-    /// Servers from 1 on that are up, and want what they hold: these quarters of the slots, such as
-    /// `"01"`. A slot has 1 MiB.
+    /// A settled example: servers from 1 on, all up, each holding the listed quarters of the slots,
+    /// such as `"01"`. A slot has 1 MiB.
     pub(crate) fn example(copies: u32, quarters: &[&str]) -> Self {
         let server = |(node_id, quarters): (u32, &&str)| {
             let is_held = |slot: &Slot| quarters.contains(char::from(b'0' + slot / 64));

@@ -58,13 +58,13 @@ pub struct Status {
     pub ready: Option<bool>,
     /// Why it is not ready: codes such as `storage_unavailable`. Newer versions may report others.
     pub reasons: Vec<String>,
-    /// The same for people; may be empty.
+    /// The reasons as text for people; may be empty.
     pub why: String,
     /// Its clock, in milliseconds of UNIX time.
     pub now_ms: u64,
     /// Milliseconds since its process started.
     pub uptime_ms: u64,
-    /// An administrator has told it to take no new clients and not to lead.
+    /// An administrator has drained it: it accepts no new clients and does not lead.
     pub draining: bool,
     /// Its view of the other servers.
     pub peers: Vec<PeerView>,

@@ -261,12 +261,12 @@ pub fn encode_exports(before: &ChainHash, items: &[Export]) -> Bytes {
 
 /// The chain hash before a value of [`Table::Exports`], and its items, at least one.
 pub fn decode_exports(bytes: Bytes) -> Result<(ChainHash, Vec<Export>), WireError> {
-    let told: pb::ExportsRow = convert::read(bytes)?;
-    let items: Vec<Export> = convert::all(told.items)?;
+    let stored: pb::ExportsRow = convert::read(bytes)?;
+    let items: Vec<Export> = convert::all(stored.items)?;
     if items.is_empty() {
         return Err(WireError::Field("exports value"));
     }
-    Ok((convert::fixed_or_zero(&told.before, "hash")?, items))
+    Ok((convert::fixed_or_zero(&stored.before, "hash")?, items))
 }
 
 /// Conversation and first seq in a key of [`Table::History`].

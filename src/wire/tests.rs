@@ -1,5 +1,5 @@
 //! All codecs with many random values: they are decoded as they were encoded, and no bytes make a
-//! decoder panic or take much more memory than they have.
+//! decoder panic or allocate much more than their size.
 
 mod format_1;
 
@@ -372,17 +372,17 @@ fn a_question_is_padded_and_an_answer_is_never_longer() {
         };
         let keys = signed.then_some(&keys);
         let answer = Answer { signer: keys.map(|keys| keys.fingerprint), ..answer };
-        let told = encode_answer(&answer, asked.len(), keys.map(|k| &k.hint)).unwrap();
-        assert!(told.len() <= asked.len());
-        let got = decode_answer(&told, None).unwrap();
+        let datagram = encode_answer(&answer, asked.len(), keys.map(|k| &k.hint)).unwrap();
+        assert!(datagram.len() <= asked.len());
+        let got = decode_answer(&datagram, None).unwrap();
         let fitting = answer.members[..got.members.len()].to_vec();
         assert_eq!(got, Answer { members: fitting, ..answer.clone() });
-        let mut bent = told.to_vec();
-        bent[rng.random_range(0..told.len())] ^= 1 << rng.random_range(0..8);
+        let mut bent = datagram.to_vec();
+        bent[rng.random_range(0..datagram.len())] ^= 1 << rng.random_range(0..8);
         let signer = decode_answer(&bent, None).ok().and_then(|answer| answer.signer);
         assert!(signer.is_none() || signer != answer.signer);
         let dropped = got.members.len() < answer.members.len();
-        assert!(!dropped || told.len() + 80 > asked.len(), "a member was left out for nothing");
+        assert!(!dropped || datagram.len() + 80 > asked.len(), "a member was left out for nothing");
         assert!(matches!(
             encode_answer(&answer, 20, None),
             Err(WireError::TooLong { limit: 20, .. })

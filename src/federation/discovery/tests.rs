@@ -29,14 +29,14 @@ fn known(links: Vec<Link>) -> LocalView {
     LocalView { ids, name, key: [100; 32], links, down: BTreeSet::new(), now_ms: NOW_MS }
 }
 
-fn heard(n: u8, address: &str) -> Announcement {
+fn announced(n: u8, address: &str) -> Announcement {
     let (cluster, name, key) = (id(n), format!("c{n}"), [n; 32]);
-    let hear = ObserveCluster { cluster, name, key, address: address.to_owned() };
-    Announcement { cluster: hear, by_answer: true, others: vec!["other:1".to_owned()] }
+    let observed = ObserveCluster { cluster, name, key, address: address.to_owned() };
+    Announcement { cluster: observed, by_answer: true, others: vec!["other:1".to_owned()] }
 }
 
-fn looked(n: u8, address: &str) -> Announcement {
-    Announcement { by_answer: false, ..heard(n, address) }
+fn probed(n: u8, address: &str) -> Announcement {
+    Announcement { by_answer: false, ..announced(n, address) }
 }
 
 fn seeker() -> (ClusterDiscovery, Instant) {
@@ -50,26 +50,26 @@ const SECOND: Duration = Duration::from_secs(1);
 fn known_clusters_are_logged_once_a_minute_and_new_ones_at_once() {
     let (mut discovery, now) = seeker();
     let fresh = known(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, 59 * SECOND)]);
-    let same = vec![heard(1, "h1:1"), heard(2, "h2:1")];
+    let same = vec![announced(1, "h1:1"), announced(2, "h2:1")];
     assert_eq!(discovery.on_round(fresh.clone(), same, now), []);
-    let Announcement { cluster, .. } = heard(2, "moved:1");
-    let news = discovery.on_round(fresh, vec![heard(2, "moved:1"), heard(3, "h3:1")], now);
+    let Announcement { cluster, .. } = announced(2, "moved:1");
+    let news = discovery.on_round(fresh, vec![announced(2, "moved:1"), announced(3, "h3:1")], now);
     assert_eq!(
         news,
-        [Command::ObserveCluster(cluster), Command::ObserveCluster(heard(3, "h3:1").cluster)]
+        [Command::ObserveCluster(cluster), Command::ObserveCluster(announced(3, "h3:1").cluster)]
     );
     let old = known(vec![row(1, Trust::Seen, 60 * SECOND)]);
-    assert_eq!(discovery.on_round(old, vec![heard(1, "h1:1")], now).len(), 1);
+    assert_eq!(discovery.on_round(old, vec![announced(1, "h1:1")], now).len(), 1);
 }
 
 #[test]
 fn own_announcements_and_impostors_are_ignored() {
     let (mut discovery, now) = seeker();
-    let mut liar = heard(1, "elsewhere:1");
+    let mut liar = announced(1, "elsewhere:1");
     liar.cluster.key = [9; 32];
-    let mut twin = heard(5, "h5:1");
+    let mut twin = announced(5, "h5:1");
     twin.cluster.key = [100; 32];
-    let all = vec![heard(100, "h:1"), heard(101, "h:1"), twin, liar];
+    let all = vec![announced(100, "h:1"), announced(101, "h:1"), twin, liar];
     let map = known(vec![row(1, Trust::Seen, 60 * SECOND)]);
     assert_eq!(discovery.on_round(map, all, now), []);
 }
@@ -86,14 +86,14 @@ fn an_established_leader_forgets_silent_untrusted_clusters() {
     let forget = Command::Forget { cluster: id(1), heard_ms };
     assert_eq!(discovery.on_round(map.clone(), vec![], now + 60 * SECOND), [forget]);
     // A cluster that is heard in this very round stays.
-    let again = discovery.on_round(map, vec![heard(1, "h1:1")], now + 60 * SECOND);
-    assert_eq!(again, [Command::ObserveCluster(heard(1, "h1:1").cluster)]);
+    let again = discovery.on_round(map, vec![announced(1, "h1:1")], now + 60 * SECOND);
+    assert_eq!(again, [Command::ObserveCluster(announced(1, "h1:1").cluster)]);
 }
 
 #[test]
 fn untrusted_clusters_have_a_bounded_cost() {
     let (mut discovery, now) = seeker();
-    let crowd = || (1..=60).map(|n| heard(n, "h:1")).collect::<Vec<_>>();
+    let crowd = || (1..=60).map(|n| announced(n, "h:1")).collect::<Vec<_>>();
     assert_eq!(
         discovery.on_round(known(vec![]), crowd(), now).len(),
         limits::ANNOUNCEMENTS_PER_ROUND
@@ -136,7 +136,7 @@ fn only_configured_addresses_and_trusted_clusters_are_connected_to() {
     };
     let probes = discovery.probes(&map, now);
     assert_eq!(of(&probes), ["a:1", "b:1", "h3:1", "h4:1"], "the last for its other servers");
-    discovery.on_round(map.clone(), vec![looked(4, "h4:1")], now);
+    discovery.on_round(map.clone(), vec![probed(4, "h4:1")], now);
     let third = probes.iter().find(|probe| probe.address == "h3:1").unwrap();
     assert_eq!(third.whose, Some((id(3), Fingerprint::from([3; 32]))), "it must prove its key");
     probes.iter().for_each(|probe| discovery.on_probe(probe, probe.address != "a:1", now));
@@ -169,21 +169,21 @@ fn many_addresses_are_looked_at_in_turn_a_few_at_a_time() {
 fn a_trusted_cluster_whose_node_is_gone_is_found_at_another_one() {
     let (mut discovery, now) = seeker();
     let mut map = known(vec![row(1, Trust::Trusted, SECOND)]);
-    discovery.on_round(map.clone(), vec![heard(1, "h1:1")], now);
+    discovery.on_round(map.clone(), vec![announced(1, "h1:1")], now);
     assert_eq!(discovery.probes(&map, now), [], "it was just heard");
     map.down.insert(1);
     let probes = discovery.probes(&map, now);
     discovery.on_probe(&probes[0], true, now);
     let now = now + limits::DISCOVERY_INTERVAL;
-    assert_eq!(discovery.probes(&map, now), probes, "who is down is looked at again soon");
+    assert_eq!(discovery.probes(&map, now), probes, "an unreachable cluster is probed again soon");
     assert_eq!(probes.iter().map(|probe| probe.address.as_str()).collect::<Vec<_>>(), ["h1:1"]);
     // A check of another server does not change the address while the known one may be right.
-    assert_eq!(discovery.on_round(map.clone(), vec![looked(1, "other:1")], now), []);
+    assert_eq!(discovery.on_round(map.clone(), vec![probed(1, "other:1")], now), []);
     discovery.on_probe(&probes[0], false, now);
     let probes = discovery.probes(&map, now + SECOND);
     assert_eq!(probes.iter().map(|probe| probe.address.as_str()).collect::<Vec<_>>(), ["other:1"]);
-    let moved = discovery.on_round(map, vec![looked(1, "other:1")], now + SECOND);
-    assert_eq!(moved, [Command::ObserveCluster(looked(1, "other:1").cluster)]);
+    let moved = discovery.on_round(map, vec![probed(1, "other:1")], now + SECOND);
+    assert_eq!(moved, [Command::ObserveCluster(probed(1, "other:1").cluster)]);
 }
 
 #[test]
@@ -191,14 +191,14 @@ fn new_clusters_are_trusted_if_enabled_and_their_name_is_free() {
     let now = Instant::now();
     let mut discovery = ClusterDiscovery::new(vec![], true, now);
     let map = known(vec![row(1, Trust::Distrusted, SECOND), row(2, Trust::Trusted, SECOND)]);
-    let mut all = vec![heard(3, "h3:1")];
+    let mut all = vec![announced(3, "h3:1")];
     for (n, name) in [(4, "c2"), (5, "west"), (6, "No name"), (7, "c3")] {
-        let mut other = heard(n, "h:1");
+        let mut other = announced(n, "h:1");
         other.cluster.name = name.into();
         all.push(other);
     }
     // A distrusted key under another id.
-    let mut back = heard(8, "h:1");
+    let mut back = announced(8, "h:1");
     back.cluster.key = [1; 32];
     all.push(back);
     let commands = discovery.on_round(map, all, now);
@@ -227,7 +227,7 @@ fn nothing_grows_without_bounds() {
                 discovery.on_probe(&probe, rng.random(), now);
             }
             let all = (0..rng.random_range(0..128)).map(|_| {
-                let mut announcement = heard(rng.random_range(1..128), "h:1");
+                let mut announcement = announced(rng.random_range(1..128), "h:1");
                 announcement.others = vec![format!("o{}:1", rng.random::<u16>()); 40];
                 announcement
             });
@@ -236,7 +236,7 @@ fn nothing_grows_without_bounds() {
             assert!(discovery.others.len() <= limits::LINKS);
             assert!(discovery.others.values().all(|all| all.len() <= limits::LINK_SERVERS));
             let most = limits::LINKS * (limits::LINK_SERVERS + 1) + 1;
-            assert!(discovery.looked.len() <= most);
+            assert!(discovery.probed.len() <= most);
         }
     });
 }

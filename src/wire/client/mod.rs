@@ -103,8 +103,8 @@ pub fn encode_push(stored_runs: &Bytes) -> Bytes {
     out.freeze()
 }
 
-/// Translates an encoded push or page of history for a client that does not know [`EDITS`]: it gets
-/// edits, deletions and reactions as texts. Other messages stay as they are.
+/// Translates an encoded push or page of history for a client without [`EDITS`]: it gets edits,
+/// deletions and reactions as texts. Other messages stay as they are.
 ///
 /// [`EDITS`]: super::message::EDITS
 #[must_use]
@@ -123,8 +123,8 @@ pub fn for_older_client(encoded: Bytes) -> Bytes {
     if is_changed { encode_server(&message) } else { encoded }
 }
 
-/// Replaces the refusals that a client without [`ACCOUNTS`] can meet, but not read, by older ones
-/// that are just as final.
+/// For a client without [`ACCOUNTS`], replaces refusal codes that it cannot decode with older ones
+/// that are also permanent.
 ///
 /// [`ACCOUNTS`]: super::message::ACCOUNTS
 #[must_use]
@@ -213,7 +213,7 @@ fn put_stored(out: &mut BytesMut, mut value: Bytes) -> Result<(), WireError> {
             let length = encoding::decode_varint(&mut value).map_err(malformed)?;
             let length = usize::try_from(length).unwrap_or(usize::MAX);
             if length > value.len() {
-                return Err(WireError::Malformed("a run beyond the end of its value".to_owned()));
+                return Err(WireError::Malformed("a run is truncated".to_owned()));
             }
             put_bytes(out, field::HISTORY_RUNS, &value.split_to(length));
         } else {

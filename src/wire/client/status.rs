@@ -201,8 +201,8 @@ impl From<pb::Event> for Event {
     }
 }
 
-/// Version 0.1.0 reports it only in the text. Needed until no server of that version is asked any
-/// more, and none of its event files and recordings is read.
+/// Version 0.1.0 has no `same_leader` field and says it only in the event's text. Needed as long as
+/// servers, event files and recordings of that version are supported.
 fn is_same_leader_by_text(e: &pb::Event) -> bool {
     e.kind == EventKind::NewLeader.code() && e.text.ends_with("leads again")
 }

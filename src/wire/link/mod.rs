@@ -29,7 +29,7 @@ pub enum LinkAsk {
     Resolve(String),
     /// Turns the connection into that of a device of this user.
     Relay(UserId),
-    /// Requests which users are online.
+    /// Asks which users are online.
     Presence,
 }
 
@@ -41,7 +41,7 @@ pub struct LinkHello {
     pub cluster: ClusterId,
     pub name: String,
     pub generation: u64,
-    /// What the cluster knows; see [`Link::features`](crate::chat::link::Link::features).
+    /// The cluster's feature bits; see [`Link::features`](crate::chat::link::Link::features).
     pub features: u64,
     /// Node ID of the signing server.
     pub node_id: u32,
@@ -52,7 +52,7 @@ pub struct LinkHello {
 /// Requests the exports after a position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Pull {
-    /// The generation in which the position counts; 0 before the first import.
+    /// The generation to which the position belongs; 0 before the first import.
     pub generation: u64,
     /// The asking cluster has everything up to here.
     pub position: u64,
@@ -71,7 +71,7 @@ pub enum LinkAnswer {
     Hello {
         /// The protocol version to use.
         version: u32,
-        /// What the asked cluster knows, as in [`LinkHello`].
+        /// The asked cluster's feature bits, as in [`LinkHello`].
         features: u64,
     },
     /// Answer to [`LinkAsk::Pull`].
@@ -93,7 +93,7 @@ pub enum LinkAnswer {
 /// Exports from one position on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Exports {
-    /// The generation in which the positions count.
+    /// The generation to which the positions belong.
     pub generation: u64,
     /// Position of the first item.
     pub first: u64,
@@ -125,7 +125,7 @@ pub enum LinkReason {
     Version,
     /// The asked cluster does not trust the asking one.
     NotTrusted,
-    /// The chain hash at this position is another one.
+    /// The chain hash at this position differs.
     OtherHistory,
     /// There are fewer exports than this position says, or the asked cluster is in an earlier
     /// generation.

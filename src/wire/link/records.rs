@@ -147,7 +147,7 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
     type Error = WireError;
 
     fn try_from(r: pb::ExportedRoom) -> Result<Self, WireError> {
-        let news = match r.news.ok_or(WireError::Unknown("news of a room"))? {
+        let news = match r.news.ok_or(WireError::Unknown("room update"))? {
             News::Settings(s) => RoomNews::Settings(SharedSettings {
                 name: s.name,
                 topic: s.topic,
@@ -310,7 +310,7 @@ pub(in crate::wire) fn stop(number: u32) -> Result<Stop, WireError> {
     match number {
         1 => Ok(Stop::OtherHistory),
         2 => Ok(Stop::RolledBack),
-        _ => Err(WireError::Unknown("reason of a stop")),
+        _ => Err(WireError::Unknown("reason for stopping a link")),
     }
 }
 

@@ -64,7 +64,7 @@ impl From<&Command> for Kind {
             Command::Rewind { cluster, generation } => {
                 Self::Rewind(pb::RewindLink { cluster: bytes(&cluster.0), generation: *generation })
             }
-            Command::AddRemoteUser(meet) => Self::Meet(meet.into()),
+            Command::AddRemoteUser(remote) => Self::Meet(remote.into()),
             Command::Import(import) => Self::Import(import.into()),
             Command::SetLinkFeatures { cluster, features } => {
                 let cluster = bytes(&cluster.0);
@@ -197,7 +197,7 @@ impl TryFrom<pb::Command> for Command {
             Kind::RaiseFormat(f) => Self::SetFormat(f.format),
             Kind::ChangeRoom(c) => Self::ChangeRoom(c.try_into()?),
             Kind::Account(a) => Self::Account(a.try_into()?),
-            Kind::Hear(hear) => Self::ObserveCluster(hear.try_into()?),
+            Kind::Hear(observed) => Self::ObserveCluster(observed.try_into()?),
             Kind::Forget(f) => Self::Forget { cluster: cluster(&f.cluster)?, heard_ms: f.heard_ms },
             Kind::Trust(trusting) => Self::Trust(trusting.try_into()?),
             Kind::Distrust(order) => Self::Distrust { cluster: cluster(&order.cluster)? },
@@ -209,7 +209,7 @@ impl TryFrom<pb::Command> for Command {
             Kind::Rewind(r) => {
                 Self::Rewind { cluster: cluster(&r.cluster)?, generation: r.generation }
             }
-            Kind::Meet(meet) => Self::AddRemoteUser(meet.try_into()?),
+            Kind::Meet(remote) => Self::AddRemoteUser(remote.try_into()?),
             Kind::Import(import) => Self::Import(import.try_into()?),
             Kind::LinkFeatures(f) => {
                 Self::SetLinkFeatures { cluster: cluster(&f.cluster)?, features: f.features }

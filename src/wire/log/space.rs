@@ -84,7 +84,7 @@ impl TryFrom<pb::ChangeSpace> for SpaceCommand {
     type Error = WireError;
 
     fn try_from(command: pb::ChangeSpace) -> Result<Self, WireError> {
-        Ok(match need(command.change, "change of space")? {
+        Ok(match need(command.change, "retention or quota change")? {
             Change::Retention(r) => Self::SetRetention {
                 settings: r.settings,
                 room: r.room.map(ConversationId),

@@ -1,4 +1,4 @@
-//! Reads of history that one server asks of another.
+//! History reads that one server requests from another.
 
 use crate::chat::ids::{ConversationId, DeviceId, Group};
 use crate::chat::message::Run;
@@ -24,7 +24,7 @@ pub(crate) struct Span {
 pub(crate) enum Read {
     Page(Span),
     Find(Span, Probe),
-    /// The place of a device's message with this send number.
+    /// The location of a device's message with this send number.
     Sent(DeviceId, Group, u64),
 }
 

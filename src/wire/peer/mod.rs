@@ -13,8 +13,8 @@ use bytes::Bytes;
 use prost::Message as _;
 use std::fmt;
 
-/// Part of each refusal of a stale data directory. Servers of version 0.1.0 recognise such a refusal
-/// by these words, and send no code.
+/// Part of each refusal of a stale data directory. Servers of version 0.1.0 recognise such a
+/// refusal by these words, and send no code.
 pub const REJOIN_HINT: &str = "start it with --rejoin";
 
 /// Feature bit of a hello: the server knows [`MessageKind::Presence`]. Older servers close the
@@ -254,7 +254,7 @@ pub struct PeerFrame {
     pub answer: bool,
     /// Further fragments of this message follow in this lane.
     pub more: bool,
-    /// Bytes that the sender of this frame can take again in a lane.
+    /// Credit that the sender of this frame returns for a lane, in bytes.
     pub credit: Option<(Lane, u32)>,
     /// The fragment.
     pub payload: Bytes,
@@ -267,7 +267,8 @@ pub struct PeerFrame {
 pub struct PeerReport {
     /// Its clock, in milliseconds of UNIX time; never 0.
     pub now_ms: u64,
-    /// How much may still be written to its disk, as a number.
+    /// Its disk space: 1 if there is enough, 2 if only the reserve is left, 3 if that is nearly
+    /// used up.
     pub room: u32,
 }
 
@@ -443,12 +444,12 @@ mod tests {
 
     #[test]
     fn refusals_of_stale_data_are_understood_with_and_without_a_code() {
-        let told = |code, text: &str| HelloRefusal::decode(code, text.to_owned());
-        assert_eq!(told(0, ""), None);
-        assert!(told(0, "the node was replaced: start it with --rejoin").unwrap().stale_data);
-        assert!(!told(0, "it belongs to another cluster").unwrap().stale_data);
-        assert!(!told(1, "do not start it with --rejoin").unwrap().stale_data);
-        assert!(told(2, "its data is old").unwrap().stale_data);
+        let decoded = |code, text: &str| HelloRefusal::decode(code, text.to_owned());
+        assert_eq!(decoded(0, ""), None);
+        assert!(decoded(0, "the node was replaced: start it with --rejoin").unwrap().stale_data);
+        assert!(!decoded(0, "it belongs to another cluster").unwrap().stale_data);
+        assert!(!decoded(1, "do not start it with --rejoin").unwrap().stale_data);
+        assert!(decoded(2, "its data is old").unwrap().stale_data);
         let refused =
             PeerHello { refusal: Some(HelloRefusal::stale_data("old".into())), ..hello() };
         assert_eq!(PeerHello::decode(&refused.encode()), Ok(refused));

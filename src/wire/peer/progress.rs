@@ -1,4 +1,4 @@
-//! What a server tells the others, so that they can place the history and purge their logs.
+//! A server's progress report, which the others need to place the history and purge their logs.
 
 use crate::wire::{WireError, convert, pb};
 use bytes::Bytes;

@@ -17,8 +17,8 @@ pub enum Order {
     Remove(u32),
     /// Transfers the leadership to the server with this node ID; `None`: to any other server.
     Transfer(Option<u32>),
-    /// With `true`, the server with this node ID stops taking clients and leading; `false` ends
-    /// that.
+    /// With `true`, the server with this node ID stops accepting clients and leading; `false` ends
+    /// the drain.
     Drain(u32, bool),
 }
 

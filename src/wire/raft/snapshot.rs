@@ -51,7 +51,7 @@ pub struct SnapshotRows {
 pub struct SnapshotDone {
     /// The receiver's vote, after the last page.
     pub vote: Option<Vote>,
-    /// Why the transfer ends here.
+    /// Why the transfer failed, if it did.
     pub error: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Random news about who is online.
+//! Random presence updates.
 
 use super::{conversation, list, small, some, user};
 use crate::chat::ids::UserId;

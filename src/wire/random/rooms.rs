@@ -1,4 +1,4 @@
-//! Random rooms: rows, commands and what clients are told.
+//! Random rooms: rows, commands and messages to clients.
 
 use super::log::session_ref;
 use super::{conversation, device, list, number, refusal, run, small, some, text, user};
@@ -37,7 +37,7 @@ pub(super) fn action(rng: &mut StdRng) -> RoomAction {
     match rng.random_range(0..6) {
         0 => RoomAction::Create { name: text(rng), topic: text(rng), private: rng.random() },
         1 => RoomAction::Set { setting: setting(rng), version: rng.random() },
-        // The default user is the one who asks.
+        // The default ID means the requesting user.
         2 => {
             let user: UserId = some(rng, user).unwrap_or_default();
             RoomAction::SetRole { user, role: role(rng) }
@@ -105,7 +105,7 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
     }
 }
 
-/// News of a room that two clusters share.
+/// An update of a room that two clusters share.
 pub(super) fn news(rng: &mut StdRng) -> RoomExport {
     let (user, change) = (user(rng), ChangeId(rng.random()));
     let news = match rng.random_range(0..6) {

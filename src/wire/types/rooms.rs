@@ -1,4 +1,4 @@
-//! Rooms: rows, commands and what clients are told.
+//! Rooms: rows, commands and messages to clients.
 
 use crate::chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::chat::ids::{ConversationId, UserId};
