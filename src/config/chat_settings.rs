@@ -44,7 +44,7 @@ pub(crate) struct ChatSettings {
 }
 
 impl ChatSettings {
-    /// Reads `file`, or the user's usual one if it exists, and the environment.
+    /// Reads `file`, or the user's default file if it exists, and the environment.
     ///
     /// # Errors
     /// All errors of the file.
@@ -111,7 +111,7 @@ impl ChatSettings {
         for (key, action) in lines {
             let at = key.span().start;
             let Some(action) = action.get_ref().as_str() else {
-                let text = "an action is a text in quotes, such as \"switcher\"";
+                let text = "an action must be a string in quotes, such as \"switcher\"";
                 wrong.push(table.source.wrong(at, text));
                 continue;
             };
@@ -124,7 +124,7 @@ impl ChatSettings {
     /// The value of a key, parsed by `parse`; `None` if it is not set.
     ///
     /// # Errors
-    /// The value is wrong. Names its line or variable.
+    /// The value is invalid. The error names its line or variable.
     pub(crate) fn get<T>(
         &self,
         key: &str,
@@ -134,7 +134,7 @@ impl ChatSettings {
         parse(&given.value).map(Some).map_err(|why| given.origin.wrong(format!("{key}: {why}")))
     }
 
-    /// The value of a key whose type is a text.
+    /// The value of a string key.
     #[must_use]
     pub(crate) fn text(&self, key: &str) -> Option<String> {
         self.values.get(key).map(|given| given.value.clone())
@@ -143,13 +143,13 @@ impl ChatSettings {
     /// The value of a key that is true or false.
     ///
     /// # Errors
-    /// A variable is neither.
+    /// An environment variable has another value.
     pub(crate) fn switch(&self, key: &str) -> Result<Option<bool>, ConfigError> {
         self.get(key, switch)
     }
 
     /// The path that `key` is set to. `~/` is the home directory. Other relative paths in the file
-    /// start at its directory.
+    /// are resolved against the file's directory.
     #[must_use]
     pub(crate) fn path(&self, key: &str) -> Option<PathBuf> {
         let given = self.values.get(key)?;
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_reads_the_same_in_every_form_in_which_people_save_it() {
+    fn a_file_reads_the_same_however_an_editor_saved_it() {
         let known =
             [("mouse", "true"), ("notify.via", "bell,osc"), ("theme", "dark"), ("user", "alice")];
         let forms = [
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_knows_every_key_and_its_example_is_right() {
+    fn the_docs_list_every_key_and_their_example_is_valid() {
         let page = include_str!("../../docs/chat.md");
         for (key, _) in KEYS {
             assert!(page.contains(&format!("`{key}`")), "{key} is not in docs/chat.md");
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_begin_where_the_file_is() {
+    fn paths_are_relative_to_the_file() {
         let settings = load(b"password_file = \"secret\"\n", &[]).unwrap();
         let dir = settings.file.as_deref().unwrap().parent().unwrap();
         assert_eq!(settings.path("password_file"), Some(dir.join("secret")));

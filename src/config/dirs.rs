@@ -14,8 +14,8 @@ pub(crate) fn state() -> Result<PathBuf, ConfigError> {
     Ok(dirs.state_dir().unwrap_or_else(|| dirs.data_local_dir()).to_path_buf())
 }
 
-/// The user's settings for the chat: `$XDG_CONFIG_HOME/rustchat/chat.toml`. That variable counts on
-/// every system.
+/// The user's settings for the chat: `$XDG_CONFIG_HOME/rustchat/chat.toml`. That variable is
+/// honoured on every system.
 pub(crate) fn chat_file() -> Result<PathBuf, ConfigError> {
     let named = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from);
     let dir = match named.filter(|dir| dir.is_absolute()) {

@@ -1,6 +1,6 @@
 //! A record, outside of a server's data, that its cluster exists. With it, a server can tell lost
-//! data from a first start. The file lies beside the server's keys and, for a single-server cluster
-//! without `nodes.conf`, among the user's files.
+//! data from a first start. The file is stored next to the server's keys and, for a single-server
+//! cluster without `nodes.conf`, among the user's files.
 
 use super::dirs;
 use std::fs;
@@ -86,7 +86,7 @@ pub(crate) fn absolute(path: &Path) -> PathBuf {
 }
 
 /// The mount point of the file system that `path` is on, or would be created on; `None` if the
-/// system does not tell.
+/// system does not report its mounts.
 #[must_use]
 pub(crate) fn mount_of(path: &Path) -> Option<PathBuf> {
     let path = absolute(path);
@@ -95,7 +95,7 @@ pub(crate) fn mount_of(path: &Path) -> Option<PathBuf> {
 }
 
 /// The fifth field of a line in mountinfo is the mount point, with special characters in octal,
-/// such as `\040` for a blank.
+/// such as `\040` for a space.
 fn mount_among(mounts: &str, path: &Path) -> Option<PathBuf> {
     let places = mounts.lines().filter_map(|line| line.split(' ').nth(4));
     let places = places.map(|place| {

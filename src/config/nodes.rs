@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn all_mistakes_of_a_file_are_told() {
+    fn all_errors_of_a_file_are_reported() {
         let text = "cluster = \"West\"\ndiscovery = 65536\nstor = 1\n[[node]]\nidd = 1\n\
                     [[node]]\nid = 1\nhost = \"\"\nclient = 1\npeer = 2\n";
         let all = parse("f", text).unwrap_err();

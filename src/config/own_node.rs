@@ -54,7 +54,7 @@ pub(crate) fn find<'n>(
     let mut mine = Vec::new();
     let mut unresolved = Vec::new();
     for node in &nodes.nodes {
-        match addresses.resolve(place(node)) {
+        match addresses.resolve(local_address(node)) {
             Ok(found) if found.iter().any(|ip| own.contains(ip) || ip.is_loopback()) => {
                 mine.push(node);
             }
@@ -73,8 +73,9 @@ pub(crate) fn find<'n>(
     }
 }
 
-/// The server's address on its own machine. `host` may be the public address of a router.
-fn place(node: &Node) -> &str {
+/// The server's address on its own machine. It may differ from `host`, which can be a router's
+/// public address.
+fn local_address(node: &Node) -> &str {
     match node.listen.parse::<IpAddr>() {
         Ok(ip) if ip.is_unspecified() => &node.host,
         _ => &node.listen,
@@ -145,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_knows_itself_by_its_address() {
+    fn a_server_finds_its_entry_by_its_address() {
         let own = &["127.0.0.1", "10.0.0.2"];
         assert_eq!(found(&["10.0.0.1", "10.0.0.2", "10.0.0.3"], None, own), Ok(2));
         assert_eq!(found(&["chat1", "10.0.0.2"], None, &["127.0.0.1", "10.0.0.1"]), Ok(1));
@@ -163,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_name_that_is_not_resolved_may_pass() {
+    fn only_an_unresolved_name_is_a_temporary_error() {
         let own = Fixed(&["127.0.0.1", "10.0.0.2"]);
         let passes = |hosts: &[&str]| find(&nodes(hosts), None, &own).unwrap_err().may_pass();
         assert!(passes(&["10.0.0.1", "nowhere"]));

@@ -12,7 +12,7 @@ fn parts(text: &str) -> Option<(f64, &str)> {
 
 /// Parses `2s`, `500ms`, `1m`, `2h`, `7d` or a number of seconds.
 pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("{text:?} is not a time; write it like 2s, 500ms or 1m");
+    let wrong = || format!("{text:?} is not a duration; write it like 2s, 500ms or 1m");
     let (number, unit) = parts(text).ok_or_else(wrong)?;
     let seconds = match unit {
         "ms" => number / 1000.0,

@@ -12,8 +12,8 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{sleep, timeout};
 
 /// Time limit for registering both users and for sending the welcome.
-const TIME: Duration = Duration::from_secs(30);
-/// Retry interval until the servers have rooms.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// Retry interval while the servers do not support rooms yet.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The room with both users in it.
 pub(super) const ROOM: &str = "#lobby";
@@ -34,7 +34,7 @@ pub(super) async fn welcome(
     guide: &str,
     text: &Welcome,
 ) -> anyhow::Result<()> {
-    timeout(TIME, prepare(config, guide, text)).await.context("no answer in time")?
+    timeout(TIMEOUT, prepare(config, guide, text)).await.context("no answer in time")?
 }
 
 async fn prepare(config: &ClientConfig, guide: &str, text: &Welcome) -> anyhow::Result<()> {
@@ -50,9 +50,9 @@ async fn prepare(config: &ClientConfig, guide: &str, text: &Welcome) -> anyhow::
     let name = &config.account.name;
     let user = register(config).await.with_context(|| format!("registering {name}"))?;
     let room = retry(async || client.join_room(ROOM).await).await?;
-    // So that every command can be tried out.
+    // As an owner, the user can try out every command.
     client.change_room(room, RoomAction::SetRole { user, role: RoomRole::Owner }).await?;
-    // The list begins with the conversation that was written to last.
+    // The direct message goes last, so that its conversation is first in the list.
     let parts = [(Target::Conversation(room), &text.room), (Target::User(user), &text.direct)];
     for (to, text) in parts {
         for line in text.lines().filter(|line| !line.trim().is_empty()) {
@@ -76,8 +76,8 @@ async fn register(config: &ClientConfig) -> anyhow::Result<UserId> {
     Ok(user)
 }
 
-/// Repeats a request while the servers, which have just started, have no rooms yet, or while one of
-/// them has not heard of the new room.
+/// Repeats a request while the servers, which have just started, do not support rooms yet, or while
+/// one of them has not applied the room's creation.
 async fn retry<T>(request: impl AsyncFn() -> Result<T, ClientError>) -> Result<T, ClientError> {
     loop {
         match request().await {

@@ -30,9 +30,9 @@ const WELCOME: &str = include_str!("../../assets/demo.txt");
 const WELCOME_IN_ROOM: &str = "@{user}, this room is yours: /who lists its members, and /topic \
     changes what it is about. An @ before a name makes a message stand out, like this one.";
 /// Time limit for the first election; far more than it needs.
-const LEADER_TIME: Duration = Duration::from_secs(30);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Poll interval while waiting for a leader.
-const ASK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs the demo until the user quits or a signal arrives.
 pub(crate) async fn run(args: &DemoArgs) -> Outcome {
@@ -89,12 +89,13 @@ async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
 async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<u32> {
     let start = Instant::now();
     let mut up = BTreeSet::new();
-    let mut ask = tokio::time::interval(ASK);
-    while start.elapsed() < LEADER_TIME {
+    let mut ask = tokio::time::interval(POLL_INTERVAL);
+    while start.elapsed() < LEADER_TIMEOUT {
         ask.tick().await;
         servers.check()?;
         for address in &servers.addresses {
-            let Ok(now) = status(address, ASK * 5, Security::of(servers.key)).await else {
+            let Ok(now) = status(address, POLL_INTERVAL * 5, Security::of(servers.key)).await
+            else {
                 continue;
             };
             if up.insert(now.seat) {
@@ -110,7 +111,7 @@ async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<u32> {
             }
         }
     }
-    bail!("no leader within {} s; {} servers answer", LEADER_TIME.as_secs(), up.len())
+    bail!("no leader within {} s; {} servers answer", LEADER_TIMEOUT.as_secs(), up.len())
 }
 
 /// Waits until all servers have stopped.

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant, SystemTime};
 /// Name of the demo's cluster.
 pub(crate) const CLUSTER: &str = "demo";
 /// How long a server may take to stop before it is killed.
-const STOP_TIME: Duration = Duration::from_secs(4);
+const STOP_TIMEOUT: Duration = Duration::from_secs(4);
 /// Poll interval while waiting for a server to stop.
 const STOP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -30,7 +30,7 @@ pub(crate) struct Servers {
     keep: bool,
     /// Client addresses as `host:port`, in the order of node IDs.
     pub addresses: Vec<String>,
-    /// The same for IRC clients, if the layout has them.
+    /// Addresses for IRC clients, in the same order; empty unless the layout enables IRC.
     pub irc: Vec<String>,
     /// UDP port for discovery.
     pub discovery: u16,
@@ -248,7 +248,7 @@ impl Servers {
     fn spawn(&self, node_id: u32, store: &StoreUrl, options: &[&str]) -> anyhow::Result<Child> {
         let program = std::env::current_exe().context("finding this program")?;
         let mut command = Command::new(program);
-        // Keep the settings of this machine's server and of this user away from these servers.
+        // These servers must not inherit the settings of this machine's server or of this user.
         let ours = |name: &std::ffi::OsString| name.to_string_lossy().starts_with("RUSTCHAT_");
         for (name, _) in
             std::env::vars_os().filter(|(name, _)| ours(name) && name != "RUSTCHAT_LOG")
@@ -293,7 +293,7 @@ impl Servers {
         for (_, child) in &mut self.children {
             drop(child.stdin.take());
         }
-        let deadline = Instant::now() + STOP_TIME;
+        let deadline = Instant::now() + STOP_TIMEOUT;
         for (_, child) in &mut self.children {
             while Instant::now() < deadline && matches!(child.try_wait(), Ok(None)) {
                 std::thread::park_timeout(STOP_POLL_INTERVAL);

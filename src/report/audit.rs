@@ -37,7 +37,7 @@ pub(crate) struct Record {
     pub from: Option<IpAddr>,
     /// `chat`, `irc`, `hook`, `operator` or `local`.
     pub via: Option<String>,
-    /// More than 1 for the summary of a flood.
+    /// More than 1 if the record summarizes a burst of similar events.
     pub count: u64,
     pub text: String,
 }

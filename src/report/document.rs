@@ -27,10 +27,10 @@ pub(crate) fn document(
     let statuses = || rows.iter().filter_map(NodeReport::fresh);
     let named =
         statuses().find(|s| s.cluster != ClusterId::default()).or_else(|| statuses().next());
-    let nodes: Vec<_> = (0..rows.len()).map(|place| node(rows, place, judgement)).collect();
-    let leader = judgement.leader.and_then(|place| rows.get(place));
-    // The node that has seen the most leader changes, and then the one that runs longest, knows the
-    // history best.
+    let nodes: Vec<_> = (0..rows.len()).map(|index| node(rows, index, judgement)).collect();
+    let leader = judgement.leader.and_then(|index| rows.get(index));
+    // The node that has seen the most leader changes, and then the one with the longest uptime, has
+    // the most complete history.
     let history = statuses().max_by_key(|s| (s.elections.changes, s.uptime_ms));
     let newest = summary::newest(rows);
     json!({
@@ -130,11 +130,11 @@ fn elections(e: &Elections, judgement: &Judgement) -> Value {
 }
 
 /// One node. Every key is present, whether the node answered or not.
-fn node(rows: &[NodeReport], place: usize, judgement: &Judgement) -> Value {
-    let Some(row) = rows.get(place) else { return Value::Null };
-    let mut node = process(row, judgement.of_node.get(&place));
+fn node(rows: &[NodeReport], index: usize, judgement: &Judgement) -> Value {
+    let Some(row) = rows.get(index) else { return Value::Null };
+    let mut node = process(row, judgement.of_node.get(&index));
     if let (Value::Object(node), Value::Object(raft)) =
-        (&mut node, raft(row.fresh(), judgement.lag(rows, place)))
+        (&mut node, raft(row.fresh(), judgement.lag(rows, index)))
     {
         node.extend(raft);
     }
@@ -245,7 +245,7 @@ fn storage(status: &Status) -> Value {
 
 /// The free part of the data disk, from 0 to 1; `None` if the data is not on a local disk.
 #[must_use]
-#[expect(clippy::cast_precision_loss, reason = "a ratio for people")]
+#[expect(clippy::cast_precision_loss, reason = "an approximate ratio is enough")]
 pub(crate) fn free_ratio(load: &Load) -> Option<f64> {
     (load.disk_total > 0).then(|| load.disk_free as f64 / load.disk_total as f64)
 }

@@ -176,7 +176,7 @@ fn election(e: &Election, voters: Option<u32>) -> Vec<EventLine> {
     }
     for c in e.candidates.iter().filter(|c| c.took_part()) {
         let role = if c.prevoted { "PRECANDIDATE" } else { "campaigns" };
-        let cause = if c.cause.is_empty() { "cause not known" } else { c.cause.as_str() };
+        let cause = if c.cause.is_empty() { "cause unknown" } else { c.cause.as_str() };
         let asked = answers(": ", &c.prevotes);
         lines.push(line(c.at_ms, c.node_id, format!("{role} ({cause}){asked}"), LineTone::Plain));
         if let Some(at) = c.asked_ms {

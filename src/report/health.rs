@@ -50,27 +50,27 @@ pub(crate) fn live(silent: Duration) -> Vec<Check> {
 /// Whether clients should be directed to this node.
 #[must_use]
 pub(crate) fn ready(status: &Status) -> Vec<Check> {
-    let said = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
-    let storage = !said(Reason::StorageUnavailable) && status.role != Role::Down;
+    let reports = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
+    let storage = !reports(Reason::StorageUnavailable) && status.role != Role::Down;
     let backlog = status.commit.saturating_sub(status.applied);
     let voter = status.role != Role::Learner && status.role != Role::Down;
     let mut checks = vec![
         Check::new("leader", status.leader.is_some(), leader(status)),
         Check::new(
             "applied",
-            !said(Reason::ApplyBacklog),
+            !reports(Reason::ApplyBacklog),
             format!("{backlog} behind the commit index"),
         ),
         Check::new("voter", voter, format!("it is {}", status.role)),
         Check::new("draining", !status.draining, if status.draining { "yes" } else { "no" }),
         Check::new("storage", storage, if storage { "ok" } else { status.why.as_str() }),
-        Check::new("disk", !said(Reason::DiskFull), disk(status)),
+        Check::new("disk", !reports(Reason::DiskFull), disk(status)),
     ];
     checks.extend(history(status));
     checks
 }
 
-/// Never fails: a server serves its clients whatever it holds.
+/// Informational only: a server can serve clients regardless of which slots it holds.
 fn history(status: &Status) -> Option<Check> {
     let shards = status.shards.as_ref().filter(|shards| shards.is_sharded())?;
     let own = shards.up().find(|server| server.raft_id == status.raft_id);

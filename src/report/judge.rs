@@ -117,11 +117,11 @@ impl Judgement {
         self.needed().map(|needed| self.live.saturating_sub(needed))
     }
 
-    /// Number of entries that the node at index `place` is behind the leader.
+    /// Number of entries that the node at `index` is behind the leader.
     #[must_use]
-    pub(crate) fn lag(&self, rows: &[NodeReport], place: usize) -> Option<u64> {
+    pub(crate) fn lag(&self, rows: &[NodeReport], index: usize) -> Option<u64> {
         let leader = rows.get(self.leader?)?.fresh()?;
-        let status = rows.get(place)?.fresh()?;
+        let status = rows.get(index)?.fresh()?;
         Some(leader.commit.saturating_sub(status.applied))
     }
 }
@@ -139,10 +139,10 @@ pub(crate) fn judge(rows: &[NodeReport]) -> Judgement {
         voters: newest.map(|s| s.voters.max(1)),
         live: live(&statuses, newest),
     };
-    for place in 0..rows.len() {
-        let reasons = of_node(rows, place, &judgement, newest);
+    for index in 0..rows.len() {
+        let reasons = of_node(rows, index, &judgement, newest);
         judgement.reasons.extend(&reasons);
-        judgement.of_node.insert(place, reasons);
+        judgement.of_node.insert(index, reasons);
     }
     let Some(needed) = judgement.needed() else { return judgement };
     let enough = judgement.live >= needed;
@@ -207,22 +207,22 @@ fn is_split(statuses: &[&Status]) -> bool {
 
 /// The node that claims to lead in the highest term, if a majority still confirms it.
 fn leader(rows: &[NodeReport]) -> Option<usize> {
-    let says = |(place, row): (usize, &NodeReport)| {
+    let says = |(index, row): (usize, &NodeReport)| {
         let status = row.fresh().filter(|s| s.role == Role::Leader)?;
-        Some((status.term, place, status.quorum_ack_age_ms))
+        Some((status.term, index, status.quorum_ack_age_ms))
     };
-    let (_, place, age) = rows.iter().enumerate().filter_map(says).max()?;
-    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(place)
+    let (_, index, age) = rows.iter().enumerate().filter_map(says).max()?;
+    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(index)
 }
 
 fn of_node(
     rows: &[NodeReport],
-    place: usize,
+    index: usize,
     judgement: &Judgement,
     newest: Option<&Status>,
 ) -> BTreeSet<Reason> {
     let mut reasons = BTreeSet::new();
-    let Some(row) = rows.get(place) else { return reasons };
+    let Some(row) = rows.get(index) else { return reasons };
     let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
     let Some(status) = row.fresh() else {
         let own: Vec<_> = members.iter().filter(|m| row.seat == Some(m.server.seat)).collect();
@@ -232,14 +232,14 @@ fn of_node(
         if members.is_empty() || unknown || own.iter().any(|m| m.voter) {
             reasons.insert(Reason::VoterDown);
         } else if own.iter().any(|m| !m.held) {
-            // For example a member left over from a recovery. One that an administrator holds back
-            // may not have been started yet.
+            // For example a member left over from a recovery. A learner whose promotion an
+            // administrator has deferred is no fault: it may not have been started yet.
             reasons.insert(Reason::Learner);
         }
         return reasons;
     };
-    let said = |reason: &Reason| status.reasons.iter().any(|code| code == reason.code());
-    reasons.extend(SELF_REPORTED.into_iter().filter(said));
+    let reports = |reason: &Reason| status.reasons.iter().any(|code| code == reason.code());
+    reasons.extend(SELF_REPORTED.into_iter().filter(reports));
     compared(rows, status, &mut reasons);
     if is_skewed(rows, row) {
         reasons.insert(Reason::ClockSkew);
@@ -260,7 +260,7 @@ fn of_node(
     if status.leader.is_none() {
         reasons.insert(Reason::NoLeader);
     }
-    if judgement.lag(rows, place).is_some_and(|lag| lag > LAG) {
+    if judgement.lag(rows, index).is_some_and(|lag| lag > LAG) {
         reasons.insert(Reason::Lagging);
     }
     if status.commit.saturating_sub(status.applied) > LAG {

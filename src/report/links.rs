@@ -1,6 +1,6 @@
 //! The state of links to other clusters, combined from all nodes: the link's data comes from the
-//! node that has applied most, the connection's state from the leader, and how much the other
-//! cluster has received from whichever node it asked.
+//! node that has applied most, the connection's state from the leader, and the other cluster's
+//! position from whichever node that cluster pulls from.
 
 use super::NodeReport;
 use crate::wire::code::{LinkConnection, LinkTrust};

@@ -136,7 +136,7 @@ impl Reason {
     pub(crate) const fn advice(self) -> &'static str {
         match self {
             Self::SplitView => "two servers lead in one term: stop one and report this bug",
-            Self::Diverged => "two servers differ at one log index: `rustchat verify` says in what",
+            Self::Diverged => "two servers differ at one log index: run `rustchat verify`",
             Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
             Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
             Self::NoLeader => "new messages wait until a leader is elected",

@@ -68,7 +68,7 @@ pub(crate) fn headline(shards: &ShardStatus) -> String {
     text
 }
 
-/// A line for a move, and one for each thing that needs attention.
+/// One line for a rebalancing in progress, and one for each problem.
 pub(crate) fn notes(rows: &[NodeReport]) -> Vec<String> {
     let mut notes = Vec::new();
     let Some(shards) = newest(rows) else { return notes };
@@ -97,7 +97,7 @@ pub(crate) fn notes(rows: &[NodeReport]) -> Vec<String> {
     if copies_differ(rows) {
         let each = reporting(rows).map(|(s, shards)| format!("{} on n{}", shards.copies, s.seat));
         let each = each.collect::<Vec<_>>().join(", ");
-        notes.push(format!("copies: {each}; the highest counts, set the same on all"));
+        notes.push(format!("copies: {each}; the highest applies, set the same on all"));
     }
     if has_no_capacity(rows) {
         notes.push("capacity: 0 on every server, so all hold equal parts; raise it on some".into());

@@ -15,7 +15,7 @@ pub(crate) fn size(bytes: u64) -> String {
     format!("{} {name}", number.trim_end_matches(".0"))
 }
 
-/// An age as `--age` takes it: `90d`, or `forever`.
+/// Formats an age in the syntax of `--age`: `90d`, or `forever`.
 pub(crate) fn age(seconds: u64) -> String {
     if seconds == 0 || seconds == UNLIMITED {
         return "forever".to_owned();

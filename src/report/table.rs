@@ -13,7 +13,7 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         ["ID", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "SESSIONS", "NOTE"]
             .map(str::to_owned),
     ];
-    rows.extend((0..nodes.len()).filter_map(|place| row(nodes, place, judgement)));
+    rows.extend((0..nodes.len()).filter_map(|index| row(nodes, index, judgement)));
     let mut text = format!("{}\n{}", headline(nodes, judgement), aligned(&rows).join("\n"));
     text.push_str(&links(nodes));
     for line in super::summary::lines(nodes).into_iter().chain(super::shards::lines(nodes)) {
@@ -51,7 +51,7 @@ pub(super) fn aligned<const N: usize>(rows: &[[String; N]]) -> Vec<String> {
     rows.iter().map(line).collect()
 }
 
-/// Whether a server that is down or old keeps the cluster from the newest format of its data.
+/// Whether a server that is down or outdated blocks the upgrade to the newest data format.
 fn waits_for_upgrade(nodes: &[NodeReport]) -> bool {
     let fresh = || nodes.iter().filter_map(NodeReport::fresh);
     let known = fresh().map(|s| s.known_format).max().unwrap_or(0);
@@ -97,8 +97,8 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
     text
 }
 
-fn row(nodes: &[NodeReport], place: usize, judgement: &Judgement) -> Option<[String; 9]> {
-    let node = nodes.get(place)?;
+fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[String; 9]> {
+    let node = nodes.get(index)?;
     let id = node.seat.map_or_else(|| "?".to_owned(), |node_id| node_id.to_string());
     let addr = printable(&node.addr).into_owned();
     Some(match node.fresh() {
@@ -109,7 +109,7 @@ fn row(nodes: &[NodeReport], place: usize, judgement: &Judgement) -> Option<[Str
             [id, addr, "down".to_owned(), dash(), dash(), dash(), dash(), dash(), why]
         }
         Some(s) => {
-            let reasons = judgement.of_node.get(&place);
+            let reasons = judgement.of_node.get(&index);
             let reasons =
                 reasons.into_iter().flatten().map(|r| r.code()).collect::<Vec<_>>().join(", ");
             let why = printable(&s.why);

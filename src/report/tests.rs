@@ -161,7 +161,7 @@ fn the_document_has_every_key_and_null_for_the_unknown() {
 }
 
 #[test]
-fn people_get_a_table_that_cannot_act_on_their_terminal() {
+fn the_table_has_no_control_characters() {
     let nodes = [up(1, "follower"), up(2, "leader"), down(3)];
     let text = table(&nodes, &judge(&nodes));
     let lines: Vec<_> = text.lines().collect();

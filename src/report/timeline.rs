@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Maximum number of events kept: the first pages of all servers in a cluster.
-const MOST: usize = limits::NODES * limits::EVENTS_PAGE;
+const MAX_EVENTS: usize = limits::NODES * limits::EVENTS_PAGE;
 /// Maximum number of events kept when the whole history is requested: all that the servers store.
 const MAX_HISTORY: usize = limits::NODES * 2 * limits::EVENTS;
 /// If a clock's offset differs by more than this from the best measurement, the clock was adjusted.
@@ -117,12 +117,12 @@ impl Election {
     }
 
     fn candidate(&mut self, node_id: u32, at_ms: u64) -> &mut Candidate {
-        let place = self.candidates.iter().position(|c| c.node_id == node_id);
-        let place = place.unwrap_or_else(|| {
+        let index = self.candidates.iter().position(|c| c.node_id == node_id);
+        let index = index.unwrap_or_else(|| {
             self.candidates.push(Candidate { node_id, at_ms, ..Candidate::default() });
             self.candidates.len() - 1
         });
-        &mut self.candidates[place]
+        &mut self.candidates[index]
     }
 }
 
@@ -213,7 +213,7 @@ impl Timeline {
     }
 
     fn forget(&mut self) {
-        let most = if self.whole_past { MAX_HISTORY } else { MOST };
+        let most = if self.whole_past { MAX_HISTORY } else { MAX_EVENTS };
         if self.kept.len() <= most {
             return;
         }
@@ -240,16 +240,16 @@ fn step(kind: Option<EventKind>) -> u8 {
         EventKind::Elected,
         EventKind::NewLeader,
     ];
-    let place = ORDER.iter().position(|known| Some(*known) == kind).unwrap_or(ORDER.len());
-    u8::try_from(place).unwrap_or(u8::MAX)
+    let index = ORDER.iter().position(|known| Some(*known) == kind).unwrap_or(ORDER.len());
+    u8::try_from(index).unwrap_or(u8::MAX)
 }
 
 /// Losses of the same leader within this time, in milliseconds, are combined.
-const TOGETHER_MS: u64 = 5000;
+const MERGE_WINDOW_MS: u64 = 5000;
 
 fn add_loss(lost: &mut Vec<(u64, Loss)>, TimelineEntry { at_ms, event }: TimelineEntry<'_>) {
     let same = |(term, loss): &&mut (u64, Loss)| {
-        *term == event.term && loss.leader == event.peer && loss.at_ms + TOGETHER_MS >= at_ms
+        *term == event.term && loss.leader == event.peer && loss.at_ms + MERGE_WINDOW_MS >= at_ms
     };
     match lost.iter_mut().rev().find(same) {
         Some((_, loss)) => drop(loss.by.insert(event.seat)),

@@ -95,7 +95,7 @@ fn an_election_is_assembled_from_the_events_of_all_servers() {
 }
 
 #[test]
-fn a_campaign_that_came_to_nothing_earlier_is_no_reason_to_forget_the_loss() {
+fn an_earlier_failed_campaign_does_not_hide_the_loss_of_the_leader() {
     let mut timeline = election(0);
     // While n1 still led, n3 had campaigned for the same term.
     let early = of(event(3, T - 9000, 42, "timeout"), None, "no_leader", None);

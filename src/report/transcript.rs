@@ -42,7 +42,7 @@ impl Format {
 }
 
 /// A message to which later ones may refer.
-struct Origin {
+struct QuotedMessage {
     author: String,
     at_ms: u64,
     /// A short description, such as the quoted beginning of its text.
@@ -54,8 +54,8 @@ pub(crate) struct Transcript {
     format: Format,
     /// `#ops`, or the name of the other user.
     place: String,
-    known: BTreeMap<MessageId, Origin>,
-    /// The same messages, the oldest first.
+    known: BTreeMap<MessageId, QuotedMessage>,
+    /// IDs of the messages in `known`, oldest first, for eviction.
     order: VecDeque<MessageId>,
 }
 
@@ -99,7 +99,7 @@ impl Transcript {
                 message.what = what(body);
             }
             let (author, what) = (author.to_owned(), what(body));
-            self.remember(run.id(offset), Origin { author, at_ms: run.at_ms, what });
+            self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, what });
         }
         out
     }
@@ -141,9 +141,9 @@ impl Transcript {
         self.line(run.at_ms, &who, text_of(body).unwrap_or(other))
     }
 
-    /// Names an earlier message in a line for people.
+    /// Describes an earlier message by its beginning, author and time.
     fn reference(&self, id: MessageId) -> String {
-        let Some(Origin { author, at_ms, what }) = self.known.get(&id) else {
+        let Some(QuotedMessage { author, at_ms, what }) = self.known.get(&id) else {
             return "an earlier message".to_owned();
         };
         format!("{} ({}, {})", self.plain(what), self.plain(author), at(*at_ms))
@@ -175,7 +175,7 @@ impl Transcript {
         if self.format == Format::Markdown { escaped(text) } else { printable(text).into_owned() }
     }
 
-    fn remember(&mut self, id: MessageId, origin: Origin) {
+    fn remember(&mut self, id: MessageId, origin: QuotedMessage) {
         self.known.insert(id, origin);
         self.order.push_back(id);
         if self.order.len() > REMEMBERED
@@ -186,7 +186,7 @@ impl Transcript {
     }
 }
 
-/// Always with three decimals, in UTC.
+/// Formats a time as RFC 3339 in UTC, always with three decimals.
 fn at(ms: u64) -> String {
     time(ms).unwrap_or_default()
 }
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn people_read_times_authors_answers_changes_and_events() {
+    fn a_transcript_has_times_authors_replies_changes_and_events() {
         assert_eq!(
             written(Format::Markdown),
             "# #ops\n\n\

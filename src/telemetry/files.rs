@@ -30,7 +30,7 @@ impl Reopen {
     /// Makes the writer reopen the file under its usual name.
     pub(super) fn now(&self) {
         self.wanted.store(true, Ordering::Relaxed);
-        // Writing nothing wakes the writer.
+        // An empty write wakes the writer thread.
         drop(self.lines.clone().write(&[]));
     }
 }

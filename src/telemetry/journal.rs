@@ -10,11 +10,11 @@ use tracing_subscriber::fmt::MakeWriter;
 /// The prefix for error messages: `<3>` if standard error leads to the journal, else empty.
 #[must_use]
 pub fn error_prefix() -> &'static str {
-    if is_read() { prefix(Level::ERROR) } else { "" }
+    if is_journal() { prefix(Level::ERROR) } else { "" }
 }
 
 /// Whether standard error leads to the journal: `JOURNAL_STREAM` then has its device and inode.
-fn is_read() -> bool {
+fn is_journal() -> bool {
     let Ok(stream) = std::env::var("JOURNAL_STREAM") else { return false };
     let own = io::stderr().as_fd().try_clone_to_owned();
     let own = own.and_then(|own| std::fs::File::from(own).metadata());
@@ -38,7 +38,7 @@ pub(super) struct StandardError {
 impl StandardError {
     /// Checks whether standard error leads to the journal.
     pub(super) fn new() -> Self {
-        Self { journal: is_read() }
+        Self { journal: is_journal() }
     }
 }
 

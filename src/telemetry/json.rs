@@ -41,13 +41,13 @@ where
         let mut found = Fields::default();
         event.record(&mut found);
         let mut line: Vec<(String, Value)> = Vec::new();
-        let mut say = |key: &str, value: Value| line.push((key.to_owned(), value));
-        say("ts", now().into());
-        say("level", meta.level().to_string().to_lowercase().into());
-        say("target", meta.target().into());
-        say("msg", found.message.into());
-        say("cluster", self.cluster.clone().into());
-        say("node", self.node.into());
+        let mut add_key = |key: &str, value: Value| line.push((key.to_owned(), value));
+        add_key("ts", now().into());
+        add_key("level", meta.level().to_string().to_lowercase().into());
+        add_key("target", meta.target().into());
+        add_key("msg", found.message.into());
+        add_key("cluster", self.cluster.clone().into());
+        add_key("node", self.node.into());
         for (mut key, value) in found.rest {
             // An event's field must not replace one of the standard keys.
             while line.iter().any(|(known, _)| *known == key) {
@@ -115,12 +115,12 @@ impl Visit for Fields {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::telemetry::testing::Kept;
+    use crate::telemetry::testing::CapturedLog;
 
     #[test]
-    fn a_line_is_one_object_with_what_everybody_needs() {
-        let kept = Kept::default();
-        let writer = kept.clone();
+    fn a_line_is_one_object_with_the_standard_keys() {
+        let captured = CapturedLog::default();
+        let writer = captured.clone();
         let log = tracing_subscriber::fmt()
             .event_format(Json::new("west", 3))
             .with_writer(move || writer.clone())
@@ -128,7 +128,7 @@ mod tests {
         tracing::subscriber::with_default(log, || {
             tracing::warn!(term = 4, live = true, node = "another", "it \"moves\"\nin two lines");
         });
-        let written = kept.text();
+        let written = captured.text();
         assert_eq!(written.lines().count(), 1, "{written}");
         assert!(written.starts_with("{\"ts\":"), "{written}");
         let line: Value = serde_json::from_str(&written).unwrap();

@@ -50,7 +50,7 @@ pub struct Setup {
 pub struct Log {
     filter: reload::Handle<EnvFilter, Registry>,
     quiet: &'static str,
-    #[expect(dead_code, reason = "writes what waits when it is dropped")]
+    #[expect(dead_code, reason = "flushes the buffered lines when dropped")]
     file: Option<WorkerGuard>,
     reopen: Option<Reopen>,
 }

@@ -1,7 +1,7 @@
 //! Logged values from other parties must be harmless in every log format.
 
 use super::lines;
-use super::testing::Kept;
+use super::testing::CapturedLog;
 use crate::support::{hostile, terminal};
 use std::fmt;
 use tracing_subscriber::layer::SubscriberExt;
@@ -24,13 +24,13 @@ fn log(text: &str) {
 }
 
 fn logged(text: &str, form: Option<bool>) -> String {
-    let kept = Kept::default();
-    let writer = kept.clone();
+    let captured = CapturedLog::default();
+    let writer = captured.clone();
     let json = super::Json::new("west", 1);
     let layer = lines(move || writer.clone(), form, json);
     let all = tracing_subscriber::Registry::default().with(layer);
     tracing::subscriber::with_default(all, || log(text));
-    kept.text()
+    captured.text()
 }
 
 #[test]

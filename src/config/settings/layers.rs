@@ -168,7 +168,7 @@ impl Layers {
         self.raw.get(key).map(|raw| raw.rank)
     }
 
-    /// Records an error about a key, at the place of its value.
+    /// Records an error about a key, with the origin of its value.
     pub(super) fn complain(&mut self, key: &str, text: &str) {
         let origin = self.raw.get(key).map_or(&Origin::Default, |raw| &raw.origin);
         let complaint = origin.wrong(text);
@@ -244,7 +244,7 @@ pub(in crate::config) fn names(keys: &[(&'static str, Kind)], prefix: &str) -> V
     below.filter(|name| !name.contains('.')).collect()
 }
 
-/// The values of a table as texts, by their whole keys. Values of the wrong type are errors.
+/// The values of a table as strings, by their full keys. Values of the wrong type are errors.
 pub(in crate::config) fn values(
     table: &Table<'_>,
     prefix: &str,

@@ -166,7 +166,7 @@ pub struct Settings {
     /// Bytes a second at which this server copies history.
     pub move_rate: Given<u64>,
     pub log: LogSettings,
-    /// Oddities that are not errors.
+    /// Problems that are not errors, such as unknown variables.
     pub warnings: Vec<String>,
 }
 
@@ -385,7 +385,7 @@ fn irc(text: &str) -> Result<Option<SocketAddr>, String> {
     listener(text, "0.0.0.0:6697")
 }
 
-/// IRC clients tell a server from a user by the dot.
+/// A dot is required, because IRC clients use it to distinguish servers from users.
 fn irc_name(text: &str) -> Result<String, String> {
     let is_label = |label: &str| {
         !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')

@@ -127,7 +127,7 @@ fn all_errors_are_reported_together_with_their_source() {
     let expected = [
         (at(1), "unknown key \"nod\" in the configuration; did you mean \"node\"?"),
         (at(2), "true or false"),
-        (at(3), "is not a time"),
+        (at(3), "is not a duration"),
         (at(5), "did you mean \"debug\"?"),
         (at(6), "did you mean \"keep\"?"),
         (at(7), "unknown key \"sever\""),
@@ -141,7 +141,7 @@ fn all_errors_are_reported_together_with_their_source() {
 }
 
 #[test]
-fn a_variable_that_nothing_reads_is_named_with_the_one_that_was_meant() {
+fn an_unknown_variable_gets_a_suggestion() {
     let env = [
         ("RUSTCHAT_DTA", "/x"),
         ("RUSTCHAT_SERVICE_HOST", "10.0.0.1"),
@@ -158,7 +158,7 @@ fn a_variable_that_nothing_reads_is_named_with_the_one_that_was_meant() {
 }
 
 #[test]
-fn paths_in_the_file_begin_where_it_is() {
+fn paths_are_relative_to_the_file() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("own.toml");
     std::fs::write(&path, "nodes = \"nodes.conf\"\ndata = \"/var/x\"\n").unwrap();
@@ -171,7 +171,7 @@ fn paths_in_the_file_begin_where_it_is() {
 }
 
 #[test]
-fn a_secret_comes_from_a_file_or_a_credential_and_is_never_said() {
+fn a_secret_comes_from_a_file_or_a_credential_and_is_never_shown() {
     let dir = tempfile::tempdir().unwrap();
     let url = "mongodb://alice:secret@db.example/";
     let kept = dir.path().join(STORE_CREDENTIAL);
