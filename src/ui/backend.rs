@@ -119,7 +119,7 @@ mod tests {
                 let buf = frame.buffer_mut();
                 paint::put(buf, area, (0, 0), row, Style::default());
                 let now = buf.clone();
-                paint::steady(buf, &std::mem::replace(&mut shown, now));
+                paint::fix_joined_graphemes(buf, &std::mem::replace(&mut shown, now));
                 frame.set_cursor_position((3, 0));
             };
             terminal.draw(view).unwrap();
@@ -143,7 +143,7 @@ mod tests {
     #[test]
     fn a_frame_that_changes_nothing_writes_nothing() {
         for row in ["plain", "नमस्ते दुनि", "👩\u{200d}🚀 up"] {
-            // Joined characters are drawn twice, for terminals that draw them wider.
+            // A row with joined characters is drawn twice, for terminals that draw them wider.
             let written = written(&[row, row, row, row]);
             assert!(!written[0].is_empty());
             assert_eq!(written[2..], ["", ""], "{row}");

@@ -1,14 +1,14 @@
 //! Asks the terminal for its background colour. The answer arrives among the keys, at any time or
-//! never, so nothing waits for it. It is taken out of the input.
+//! never, so nothing waits for it. It is filtered out of the input.
 
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 
-/// The question (OSC 11).
+/// The query for the background colour (OSC 11).
 pub(crate) const QUESTION: &str = "\x1b]11;?\x1b\\";
 /// How an answer begins, after ESC and `]`. Four digits or fewer for each of red, green and blue
 /// follow, and BEL or ST.
 const ANSWER: &str = "11;rgb";
-/// Longest answer.
+/// Maximum length of an answer, in bytes.
 const LONGEST: usize = 32;
 
 /// The brightness of the background.
@@ -64,7 +64,7 @@ impl AnswerFilter {
         (Vec::new(), None)
     }
 
-    /// The keys held back, which were no answer, and this event.
+    /// Returns the buffered keys, which turned out not to be an answer, followed by `event`.
     fn release(&mut self, event: Event) -> Vec<Event> {
         self.text.clear();
         self.held.drain(..).map(Event::Key).chain([event]).collect()

@@ -136,8 +136,8 @@ impl Editor {
         }
     }
 
-    /// An editor with a saved draft and history. Line ends at the end are dropped: a line that is
-    /// typed without a screen would continue the draft and send it.
+    /// An editor with a saved draft and history. Trailing line breaks are dropped: otherwise the
+    /// next line typed in plain mode would continue the draft and send it.
     #[must_use]
     pub(crate) fn restored(draft: &str, history: Vec<String>) -> Self {
         let draft = draft.trim_end_matches('\n');
@@ -342,8 +342,7 @@ impl Editor {
         self.last = Some(change);
     }
 
-    /// Moves the cursor behind inserted text, which may have joined its neighbours into one
-    /// grapheme.
+    /// Moves the cursor past inserted text, which may have joined its neighbours into one grapheme.
     fn settle(&mut self) {
         self.cursor = self.ceil(self.cursor);
     }

@@ -11,9 +11,9 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 /// Delay after a read error, so that a terminal that keeps failing uses no processor time.
-const RETRY: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// How long to wait for the reader to stop. It may also stop later, with the next key.
-const CLOSE: Duration = Duration::from_millis(200);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Keys, pasted text and other events from the terminal.
 pub(crate) struct Input {
@@ -25,7 +25,7 @@ impl Input {
     /// Starts reading. Needs a tokio runtime.
     ///
     /// # Errors
-    /// The system refuses a thread.
+    /// The thread cannot be spawned.
     pub(crate) fn open() -> io::Result<Self> {
         let (sender, events) = mpsc::channel(limits::UI_BATCH);
         let stop = CancellationToken::new();
@@ -57,13 +57,13 @@ impl Input {
     pub(crate) async fn pause(&mut self) {
         self.stop.cancel();
         let ended = async { while self.events.recv().await.is_some() {} };
-        drop(tokio::time::timeout(CLOSE, ended).await);
+        drop(tokio::time::timeout(CLOSE_TIMEOUT, ended).await);
     }
 
     /// Reads again.
     ///
     /// # Errors
-    /// The system refuses a thread.
+    /// The thread cannot be spawned.
     pub(crate) fn resume(&mut self) -> io::Result<()> {
         *self = Self::open()?;
         Ok(())
@@ -87,7 +87,7 @@ async fn read(sender: &mpsc::Sender<Event>, stop: &CancellationToken) {
         let sent = match event {
             Some(Ok(event)) => sender.send(event).await.is_ok(),
             Some(Err(_)) | None => {
-                tokio::time::sleep(RETRY).await;
+                tokio::time::sleep(RETRY_DELAY).await;
                 true
             }
         };

@@ -54,7 +54,7 @@ pub(crate) enum Action {
     Select,
     /// Opens the input in the user's editor.
     Compose,
-    /// Shows the messages alone, for the mouse, or everything again.
+    /// Toggles the bare view, which shows only the messages, for selecting with the mouse.
     Bare,
     /// Shows or hides the list of conversations.
     Sidebar,
@@ -94,7 +94,7 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join them"),
     bind(Action::Search, &["ctrl+s", "f3"], "search all messages; again: close"),
     bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message: copy, links, details"),
-    bind(Action::Bare, &["f5", "alt+l"], "messages alone, to select with the mouse; again: all"),
+    bind(Action::Bare, &["f5", "alt+l"], "toggle: only messages, to select with the mouse"),
     bind(Action::Sidebar, &["f7"], "hide or show the list of conversations"),
     bind(Action::PageUp, &["pgup"], "page up; loads older messages"),
     bind(Action::PageDown, &["pgdn"], "page down"),
@@ -182,8 +182,8 @@ type Chord = (KeyCode, KeyModifiers);
 
 /// A key that the user has set.
 #[derive(Clone, Debug)]
-struct OwnKey {
-    /// As in the table, for the help.
+struct CustomKey {
+    /// Spelled as in [`BINDINGS`], for the help.
     name: String,
     chord: Chord,
     /// `None` if the key does nothing.
@@ -193,7 +193,7 @@ struct OwnKey {
 /// The keys in use: those of the table, changed by the user's settings.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Keymap {
-    own: Vec<OwnKey>,
+    own: Vec<CustomKey>,
 }
 
 impl Keymap {
@@ -222,7 +222,7 @@ impl Keymap {
             let names: Vec<_> = NAMES.iter().map(|(name, _)| *name).collect();
             return Err(format!("no action {action:?}; there are {}", names.join(", ")));
         }
-        self.own.push(OwnKey { name, chord, action: known });
+        self.own.push(CustomKey { name, chord, action: known });
         Ok(())
     }
 

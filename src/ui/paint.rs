@@ -64,11 +64,11 @@ pub(crate) fn side(buf: &mut Buffer, area: Rect, style: Style) {
     }
 }
 
-/// Keeps joined characters from damaging the screen. Terminals disagree about their width, for
-/// example for emoji families, skin tones and the vowel signs of Hindi. A row that has some, or had
-/// some in the frame `before`, is redrawn as a whole when it changes. At the end of a row, where
-/// the parts could run into the next row, only the first part is drawn.
-pub(crate) fn steady(buf: &mut Buffer, before: &Buffer) {
+/// Keeps graphemes of several characters from corrupting the screen. Terminals disagree about their
+/// width, for example for emoji families, skin tones and the vowel signs of Hindi. A row that has
+/// some, or had some in the frame `before`, is redrawn as a whole when it changes. At the end of a
+/// row, where the parts could run into the next row, only the first part is drawn.
+pub(crate) fn fix_joined_graphemes(buf: &mut Buffer, before: &Buffer) {
     let width = usize::from(buf.area.width);
     if width == 0 {
         return;
@@ -150,7 +150,7 @@ mod tests {
             let row = format!("日{joined}é{joined}");
             put(&mut buf, area, (0, 0), &row, Style::default());
             let raw = buf.clone();
-            steady(&mut buf, &before);
+            fix_joined_graphemes(&mut buf, &before);
             let first = joined.chars().next().unwrap().to_string();
             assert_eq!((buf[(2, 0)].symbol(), buf[(5, 0)].symbol()), (joined, first.as_str()));
             let drawn = |buf: &Buffer, y| {
@@ -158,10 +158,10 @@ mod tests {
             };
             assert_eq!((drawn(&buf, 0), drawn(&buf, 1)), (7, 0), "{joined}: its row alone");
             let mut again = raw.clone();
-            steady(&mut again, &raw);
+            fix_joined_graphemes(&mut again, &raw);
             assert_eq!(drawn(&again, 0), 0, "{joined}: nothing changed");
             let mut gone = before.clone();
-            steady(&mut gone, &raw);
+            fix_joined_graphemes(&mut gone, &raw);
             assert_eq!(drawn(&gone, 0), 7, "{joined}: what stood there may have been wider");
         }
     }

@@ -1,6 +1,6 @@
-//! Takes and restores the terminal. A [`Screen`] turns on raw mode, the alternate screen, bracketed
-//! paste and focus events, and restores everything on every way out: return, error, panic,
-//! suspension, and the signals that [`Ending`] turns into a return.
+//! Sets up and restores the terminal. A [`Screen`] turns on raw mode, the alternate screen,
+//! bracketed paste and focus events, and restores everything on every exit path: return, error,
+//! panic, suspension, and the signals that [`ExitSignals`] turns into a return.
 
 use super::backend::QuietBackend;
 use super::paint;
@@ -27,7 +27,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 /// True while a [`Screen`] holds the terminal. Restoring twice would also leave the shell's own
 /// alternate screen.
 static TAKEN: AtomicBool = AtomicBool::new(false);
-/// True while the terminal has a title of ours, and the one before is saved.
+/// True while this program has set the title, and the original one is saved.
 static TITLED: AtomicBool = AtomicBool::new(false);
 /// True if the screen wants mouse events.
 static MOUSE: AtomicBool = AtomicBool::new(false);
@@ -35,7 +35,8 @@ static HOOK: Once = Once::new();
 
 /// Without this, the mouse wheel sends arrow keys, which change the input.
 const WHEEL_AS_ARROWS_OFF: &str = "\x1b[?1007s\x1b[?1007l";
-/// Turned on first, which is the default, because some terminals cannot restore a saved mode.
+/// Turns the mode on, which is the default, before restoring it, because some terminals cannot
+/// restore a saved mode.
 const WHEEL_AS_ARROWS_BACK: &str = "\x1b[?1007h\x1b[?1007r";
 /// Saves the title on the terminal's stack, and restores it.
 const TITLE_SAVED: &str = "\x1b[22;2t";
@@ -53,17 +54,17 @@ pub(crate) struct Screen {
     shown: Buffer,
     /// Whether the content of the terminal is unknown. The next frame is then drawn as a whole.
     stale: bool,
-    /// Empty if the terminal keeps its own.
+    /// The title that was set; empty if the terminal shows its original title.
     title: String,
     /// Another program has the terminal.
     lent: bool,
 }
 
 impl Screen {
-    /// Takes the terminal.
+    /// Takes over the terminal.
     ///
     /// # Errors
-    /// The terminal refuses; it is restored then.
+    /// The terminal cannot be set up. It is restored in that case.
     pub(crate) fn open() -> io::Result<Self> {
         HOOK.call_once(|| {
             let before = std::panic::take_hook();
@@ -114,7 +115,7 @@ impl Screen {
             view(frame);
             let buf = frame.buffer_mut();
             let now = buf.clone();
-            paint::steady(buf, &std::mem::replace(shown, now));
+            paint::fix_joined_graphemes(buf, &std::mem::replace(shown, now));
         };
         self.terminal.draw(whole).map(drop)
     }
@@ -132,7 +133,7 @@ impl Screen {
         }
     }
 
-    /// Sets the terminal's title. Empty brings back the one before.
+    /// Sets the terminal's title. An empty one restores the original title.
     pub(crate) fn set_title(&mut self, title: &str) {
         title.clone_into(&mut self.title);
         if self.lent {
@@ -151,7 +152,7 @@ impl Screen {
         self.write(&format!("\x1b]2;{title}\x07"));
     }
 
-    /// Lets the terminal report the mouse, instead of selecting text with it.
+    /// Turns mouse reporting on or off. While it is on, the mouse does not select text.
     pub(crate) fn set_mouse(&self, on: bool) {
         if MOUSE.swap(on, Ordering::SeqCst) != on {
             self.write(if on { MOUSE_ON } else { MOUSE_OFF });
@@ -197,7 +198,7 @@ impl Screen {
     /// Takes the terminal again after [`Screen::lend`].
     ///
     /// # Errors
-    /// The terminal refuses.
+    /// The terminal cannot be set up.
     pub(crate) fn take_back(&mut self) -> io::Result<()> {
         self.lent = false;
         self.take_again()
@@ -207,7 +208,7 @@ impl Screen {
     /// modes.
     ///
     /// # Errors
-    /// The terminal refuses.
+    /// The terminal cannot be set up.
     pub(crate) fn take_again(&mut self) -> io::Result<()> {
         drop(disable_raw_mode());
         self.stale = true;
@@ -242,7 +243,7 @@ fn take() -> io::Result<()> {
     if MOUSE.load(Ordering::SeqCst) {
         execute!(out, Print(MOUSE_ON))?;
     }
-    if tells_keys_apart() {
+    if uses_keyboard_protocol() {
         let flags = KeyboardEnhancementFlags::DISAMBIGUATE_ESCAPE_CODES
             | KeyboardEnhancementFlags::REPORT_ALTERNATE_KEYS;
         execute!(out, PushKeyboardEnhancementFlags(flags))?;
@@ -252,7 +253,7 @@ fn take() -> io::Result<()> {
 
 /// Whether to request the keyboard protocol. Terminals that do not know it ignore the request,
 /// except for the oldest consoles, which print it. Asking the terminal first could hang.
-fn tells_keys_apart() -> bool {
+fn uses_keyboard_protocol() -> bool {
     !matches!(std::env::var("TERM").as_deref(), Ok("linux" | "dumb") | Err(_))
 }
 
@@ -263,7 +264,7 @@ fn restore() {
         return;
     }
     let mut out = io::stdout();
-    if tells_keys_apart() {
+    if uses_keyboard_protocol() {
         drop(execute!(out, PopKeyboardEnhancementFlags));
     }
     if MOUSE.load(Ordering::SeqCst) {
@@ -300,7 +301,7 @@ impl Continued {
     /// Starts to listen.
     ///
     /// # Errors
-    /// The system refuses the handler.
+    /// The signal handler cannot be installed.
     pub(crate) fn listen() -> io::Result<Self> {
         let kind = SignalKind::from_raw(ProcessSignal::CONT.as_raw());
         Ok(Self { signal: signal(kind)? })
@@ -315,15 +316,15 @@ impl Continued {
 }
 
 /// Receives the signals that end a screen: SIGTERM, SIGHUP and SIGINT.
-pub(crate) struct Ending {
+pub(crate) struct ExitSignals {
     signals: [Signal; 3],
 }
 
-impl Ending {
+impl ExitSignals {
     /// Starts to listen.
     ///
     /// # Errors
-    /// The system refuses the handlers.
+    /// The signal handlers cannot be installed.
     pub(crate) fn listen() -> io::Result<Self> {
         let on = |kind| signal(kind);
         Ok(Self {

@@ -32,7 +32,7 @@ pub(crate) enum Role {
     Error,
     /// Something that needs attention, such as a missing leader or a lost connection.
     Warning,
-    /// Something in good order.
+    /// A healthy state.
     Good,
     /// A line from the program in a conversation, never text of a user.
     System,
@@ -69,7 +69,7 @@ impl Role {
 pub(crate) struct Theme {
     styles: [Style; Role::ALL.len()],
     nicks: Vec<Style>,
-    /// Shows the state of a message as a letter, because colour alone must not carry it.
+    /// Shows the state of a message as a letter, so that it does not depend on colour alone.
     pub letters: bool,
     /// Draws lines and symbols with ASCII characters only.
     pub ascii: bool,

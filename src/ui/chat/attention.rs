@@ -12,8 +12,8 @@ const MUTED_MS: u64 = 3_600_000;
 /// The expiry time of a permanent mute.
 const NEVER_EXPIRES: u64 = u64::MAX;
 
-/// Messages that count as unread again. The servers' markers only rise, so only this machine knows
-/// them.
+/// Messages that count as unread again. Read markers on the servers never move back, so this state
+/// is local to this machine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct UnreadAgain {
     /// Sequence number of the first one.
@@ -32,22 +32,23 @@ pub(super) fn mute(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result
         }
     };
     let length = if rest.is_empty() { "1h" } else { rest };
-    set_muted(model, until_ms, &format!("tells you nothing for {length}"))
+    set_muted(model, until_ms, &format!("is muted for {length}"))
 }
 
-/// Does `/notify` in a direct conversation, where the servers know no such choice.
+/// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
+/// mutes locally.
 pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String> {
     match rest {
         "all" => set_muted(model, 0, ""),
-        "none" => set_muted(model, NEVER_EXPIRES, "tells you nothing from now on"),
-        _ => Err("Here, /notify all or none: every message is meant for you".to_owned()),
+        "none" => set_muted(model, NEVER_EXPIRES, "is muted from now on"),
+        _ => Err("In a direct conversation, use /notify all or /notify none".to_owned()),
     }
 }
 
 fn set_muted(model: &mut Model, until_ms: u64, what: &str) -> Result<(), String> {
     let chat = model.current_mut().ok_or("No conversation is open")?;
     chat.muted_until_ms = until_ms;
-    let what = if until_ms == 0 { "tells you of new messages again" } else { what };
+    let what = if until_ms == 0 { "is no longer muted" } else { what };
     let text = format!("{} {what}, on this machine", chat.title);
     model.change();
     model.show_info(text);
@@ -82,7 +83,7 @@ fn time_ms(text: &str) -> Option<u64> {
     count.checked_mul(minutes * 60_000)
 }
 
-/// Closes the conversation, with its last messages unread again.
+/// Marks the last messages as unread, and closes the conversation.
 pub(super) fn mark_unread(
     model: &mut Model,
     rest: &str,
@@ -92,12 +93,12 @@ pub(super) fn mark_unread(
         "" => 1,
         text => {
             let count = text.parse().ok().filter(|count: &usize| *count > 0);
-            count.ok_or("/markunread [COUNT]: a number may follow")?
+            count.ok_or("/markunread [COUNT]: COUNT must be a number, at least 1")?
         }
     };
     let me = model.me;
     let chat = model.current_mut().ok_or("No conversation is open")?;
-    let again = chat.last_read(me, wanted).ok_or("Nobody has written here")?;
+    let again = chat.last_read(me, wanted).ok_or("There are no read messages from others here")?;
     chat.unread_again = again;
     chat.marker = Some((again.first, again.count));
     let title = chat.title.clone();
@@ -108,9 +109,9 @@ pub(super) fn mark_unread(
 }
 
 impl Chat {
-    /// The last messages of others that were read, at most `wanted`.
+    /// The newest messages from others that the user has read, at most `wanted`.
     fn last_read(&self, me: Option<UserId>, wanted: usize) -> Option<UnreadAgain> {
-        let read = self.messages.range(..=self.read).rev().filter(|(_, m)| m.is_news(me));
+        let read = self.messages.range(..=self.read).rev().filter(|(_, m)| m.can_be_unread(me));
         let seqs: Vec<u64> = read.take(wanted).map(|(seq, _)| *seq).collect();
         let count = u64::try_from(seqs.len()).unwrap_or(u64::MAX);
         seqs.last().map(|first| UnreadAgain { first: *first, count })

@@ -1,22 +1,23 @@
-//! A text too long for one message that is sent as several and read as one: its parts are folded
-//! into a few lines, and copied together. Each part begins with a line such as `[2/3]`, which
-//! clients that know nothing of this show as it is.
+//! Sends a text that is too long for one message as several parts. The parts are shown folded, and
+//! are copied as one text. Each part begins with a line such as `[2/3]`, which other clients show
+//! as ordinary text.
 
 use super::long;
 use super::model::{Chat, Confirmation, Model};
 use super::selection::At;
 use crate::limits;
 
-/// Room for the line before each part, in bytes.
+/// Bytes reserved for the header line of each part.
 const HEADER: usize = 64;
-/// Most bytes of the text in one part.
+/// Maximum bytes of the text in one part.
 const PART: usize = limits::BODY_BYTES - HEADER;
-/// Parts of the longest text that fits into the input, and some more.
+/// Maximum number of parts: more than the longest text in the input needs.
 const PARTS: u64 = 16;
 /// Maximum number of other messages between two parts.
 const BETWEEN: usize = 32;
 
-/// Splits a text into messages. Without their first lines, they are the text again.
+/// Splits a text into messages. Concatenated without their header lines, they give the original
+/// text.
 #[must_use]
 pub(super) fn split(text: &str) -> Vec<String> {
     let mut rest = text;
@@ -92,7 +93,7 @@ pub(super) fn text(chat: &Chat, at: At) -> Option<String> {
     Some(texts.map(|(_, part)| part).collect())
 }
 
-/// Whether the user was asked how to send this text, which is too long for one message.
+/// Whether the user was already asked how to send this overlong text.
 #[must_use]
 pub(super) fn is_offered(model: &Model, text: &str) -> bool {
     model
@@ -106,7 +107,7 @@ pub(super) fn is_offered(model: &Model, text: &str) -> bool {
 pub(super) fn offer(text: &str) -> String {
     let (size, most, parts) =
         (long::size(text.len()), long::size(limits::BODY_BYTES), long::split(text).len());
-    format!("{size}, the limit is {most}: Enter sends {parts} messages, Tab one folded text")
+    format!("{size}, the limit is {most}: Enter sends {parts} messages, Tab sends it folded")
 }
 
 #[cfg(test)]
@@ -126,7 +127,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_parts_are_the_text_again(
+        fn the_parts_join_to_the_original_text(
             text in "([a-zé日👩\u{200d}\u{301}]{1,9}[ \n]?){1,40}",
             times in 1usize..100,
         ) {

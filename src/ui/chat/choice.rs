@@ -1,4 +1,4 @@
-//! The words to choose from while one is completed, in a list above the input.
+//! The list of completion candidates, shown above the input.
 
 use super::model::Model;
 use crate::ui::keymap::Action;
@@ -13,7 +13,6 @@ pub(crate) struct Word {
     pub shown: String,
 }
 
-/// An open list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Choice {
     /// The text before the word.
@@ -21,7 +20,7 @@ pub(crate) struct Choice {
     /// The beginning of the word, as it was typed.
     typed: String,
     pub words: Vec<Word>,
-    /// The word that the input has now; `None` while it has what was typed.
+    /// Index of the candidate that is in the input; `None` while the input is still as typed.
     pub selected: Option<usize>,
 }
 

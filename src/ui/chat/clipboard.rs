@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-/// The text without control characters, which could act where it is pasted. Tabs and line ends
-/// stay, except those at the end: a shell would run the line.
+/// Removes control characters, which could take effect where the text is pasted. Tabs and line
+/// breaks stay, except trailing line breaks, which would make a shell run the line.
 #[must_use]
 pub(super) fn clean(text: &str) -> String {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
@@ -12,7 +12,7 @@ pub(super) fn clean(text: &str) -> String {
     kept.filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect()
 }
 
-/// The escape sequence that copies the text (OSC 52). tmux takes the plain command if its
+/// The escape sequence that copies the text (OSC 52). tmux accepts the plain sequence if its
 /// `set-clipboard` is `on`, and passes on the wrapped one if `allow-passthrough` is `on`.
 #[must_use]
 pub(super) fn command(text: &str, in_tmux: bool) -> String {

@@ -21,7 +21,7 @@ pub(super) struct Command {
     /// Without the slash.
     pub name: &'static str,
     /// The arguments, as the help shows them.
-    pub takes: &'static str,
+    pub usage: &'static str,
     /// The kinds of the first arguments, for completion.
     pub args: &'static [Arg],
     pub help: &'static str,
@@ -30,12 +30,12 @@ pub(super) struct Command {
 
 const fn command(
     name: &'static str,
-    takes: &'static str,
+    usage: &'static str,
     args: &'static [Arg],
     help: &'static str,
     run: Run,
 ) -> Command {
-    Command { name, takes, args, help, run }
+    Command { name, usage, args, help, run }
 }
 
 /// All commands, in the order of the help.
@@ -66,15 +66,15 @@ pub(super) const COMMANDS: &[Command] = &[
         "notify",
         "all|mentions|none",
         &[Arg::Word(&["all", "mentions", "none"])],
-        "what this conversation counts as unread for you",
+        "choose which messages here notify you",
         rooms::notify,
     ),
     command("mute", "[TIME|off]", &[], "no notifications for 1h, or 30m, 2d …", attention::mute),
     command("topic", "[TEXT]", &[], "edit the topic of this room; -: none", rooms::topic),
     command("invite", "NAME", &[Arg::Name], "invite somebody, or all: *@CLUSTER", rooms::invite),
     command("kick", "NAME", &[Arg::Member], "remove somebody from this room", rooms::kick),
-    command("ban", "NAME", &[Arg::Name], "remove somebody, who cannot come back", rooms::ban),
-    command("unban", "NAME", &[Arg::Name], "let somebody come back", rooms::unban),
+    command("ban", "NAME", &[Arg::Name], "remove somebody, and keep them out", rooms::ban),
+    command("unban", "NAME", &[Arg::Name], "lift a ban", rooms::unban),
     command(
         "role",
         "NAME owner|moderator|member",
@@ -84,7 +84,7 @@ pub(super) const COMMANDS: &[Command] = &[
     ),
     command("search", "[WORDS]", &[], "find messages, also from:bob in:#ops after:2h", search::run),
     command("export", "FILE", &[], "write this conversation to a new file", search::export),
-    command("queue", "[edit|drop NUMBER]", &[], "your messages that wait", queue::queue),
+    command("queue", "[edit|drop NUMBER]", &[], "list your queued messages", queue::queue),
     command("reply", "[N] [TEXT]", &[], "answer the last message, or the N-th last", intent::reply),
     command("edit", "[N]", &[], "edit your last message, or the N-th last", edit),
     command("delete", "[N]", &[], "delete your last message, or the N-th last", intent::delete),
@@ -101,18 +101,18 @@ pub(super) const COMMANDS: &[Command] = &[
         "presence",
         "on|off [me|others]",
         &[Arg::Word(&["on", "off"]), Arg::Word(&["me", "others"])],
-        "see who is online or writing, and be seen",
+        "show or share who is online or writing",
         presence::command,
     ),
     command("copy", "[N]", &[], "copy the last message, or the N-th last", text::copy),
     command("url", "[N]", &[], "copy the last link, or the N-th last", text::url),
     command("open", "[N]", &[], "open that link in the browser", text::open),
-    command("inspect", "[N]", &[], "where the last message is saved, or the N-th", text::inspect),
+    command("inspect", "[N]", &[], "details of the last message, or the N-th last", text::inspect),
     command("go", "[NAME/]NUMBER", &[], "go to a message, such as #ops/812", text::go),
     command("editor", "[TEXT]", &[], "write in your editor (VISUAL or EDITOR)", text::editor),
-    command("bare", "", &[], "messages alone, to select with the mouse; again: all", text::bare),
-    command("raw", "", &[], "messages as written, in full; again: Markdown", text::raw),
-    command("emoji", "", &[], "emoji by their names; again: as pictures", text::emoji),
+    command("bare", "", &[], "toggle: only messages, to select with the mouse", text::bare),
+    command("raw", "", &[], "toggle: messages as written, or as Markdown", text::raw),
+    command("emoji", "", &[], "toggle: emoji as names, or as pictures", text::emoji),
     command("status", "", &[], "connection status", show_status),
     command("nodes", "", &[], "same as /status", show_status),
     command("reconnect", "", &[], "look for another server", reconnect),
@@ -124,7 +124,7 @@ pub(super) const COMMANDS: &[Command] = &[
         preferences::theme,
     ),
     command("mouse", "[on|off]", &[Arg::Word(&["on", "off"])], "use the mouse", preferences::mouse),
-    command("reload", "", &[], "read your settings again", preferences::reload),
+    command("reload", "", &[], "reload your settings", preferences::reload),
     command("help", "", &[], "keys and commands", help),
     command("quit", "", &[], "quit; unsent messages go out next time", quit),
 ];
@@ -240,13 +240,13 @@ fn discard(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(
         "all" => failed.into_iter().chain(waiting).collect(),
         "" if !failed.is_empty() => failed,
         "" => waiting.pop().into_iter().collect(),
-        _ => return Err("/discard [all]: only \"all\" may follow".to_owned()),
+        _ => return Err("/discard [all]: the only argument is \"all\"".to_owned()),
     };
     withdraw(model, ids, false, effects);
     Ok(())
 }
 
-/// Edits a message that was sent, or the last one that waits.
+/// Runs `/edit`. Without an argument, the last unsent message takes precedence over sent ones.
 fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     let last = pending(model, false).pop().or_else(|| pending(model, true).pop());
     match last.filter(|_| rest.is_empty()) {

@@ -10,17 +10,17 @@ use crate::chat::ids::UserId;
 use crate::chat::name::EVERYBODY;
 use std::collections::BTreeSet;
 
-/// The newest messages whose senders come first when a name is completed.
+/// Number of recent messages whose senders are offered first when a name is completed.
 const RECENT: usize = 200;
 
 /// The kind of a command's argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Arg {
-    /// Anybody, or a conversation.
+    /// Any user or conversation.
     Name,
     /// A room, also one that the user is not in.
     Room,
-    /// Somebody in the open conversation.
+    /// A member of the open conversation.
     Member,
     /// One of these words.
     Word(&'static [&'static str]),
@@ -102,7 +102,7 @@ fn people(chat: &Chat) -> Vec<String> {
             speakers.push(message.sender);
         }
     }
-    // Without a name, a speaker is `user N`.
+    // Skip senders whose name is unknown, which appear as `user N`.
     let speakers = speakers.into_iter().map(|user| chat.name_of(user));
     let speakers = speakers.filter(|name| !name.contains(' '));
     let members = chat.members.iter().map(|member| member.name.clone());
@@ -124,7 +124,7 @@ fn complete_emoji(model: &mut Model, before: &str, found: &[(&str, &str)]) {
     }
 }
 
-/// All users of a linked cluster, for each cluster that a known name mentions.
+/// `*@CLUSTER` for each linked cluster that appears in a known name.
 fn clusters(model: &Model) -> Vec<String> {
     let names = everybody(model).into_iter();
     names.filter_map(|name| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1))).collect()

@@ -3,7 +3,7 @@
 use super::attention::UnreadAgain;
 use super::edits::Change;
 use super::intent::Intent;
-use super::memory::Kept;
+use super::memory::SavedChat;
 use super::rooms::Room;
 use super::selection::{At, Selection};
 use crate::chat::command::Target;
@@ -62,15 +62,15 @@ impl Message {
         matches!(self.content, Content::Change(_))
     }
 
-    /// Whether it never counts as unread, whoever has made it.
+    /// Whether the message never counts as unread, regardless of its sender.
     #[must_use]
     pub(crate) const fn is_quiet(&self) -> bool {
         self.is_note() || self.is_change()
     }
 
-    /// Whether it can be unread: somebody else has written it.
+    /// True for ordinary messages from other users.
     #[must_use]
-    pub(crate) fn is_news(&self, me: Option<UserId>) -> bool {
+    pub(crate) fn can_be_unread(&self, me: Option<UserId>) -> bool {
         Some(self.sender) != me && !self.is_quiet()
     }
 
@@ -88,11 +88,11 @@ pub(crate) struct Pending {
     pub text: Box<str>,
     /// The message that this one answers or changes.
     pub about: Option<MessageId>,
-    /// It changes another message, so `text` only describes it.
+    /// The message is an edit, deletion or reaction, so `text` only describes it.
     pub is_change: bool,
     /// A server may have received it, so it can no longer be withdrawn.
     pub sent: bool,
-    /// The servers have it, for a room of another cluster.
+    /// The local cluster has committed it, and the cluster that owns the room has yet to order it.
     pub accepted: bool,
     /// Why it was refused.
     pub refused: Option<String>,
@@ -136,7 +136,7 @@ pub(crate) struct Reach {
 }
 
 impl Reach {
-    /// The same in words; `None` if only the servers have the message.
+    /// The counts as text; `None` if only the servers have the message.
     #[must_use]
     pub(crate) fn words(self) -> Option<String> {
         let Self { delivered, read, others } = self;
@@ -197,7 +197,7 @@ pub(crate) struct Chat {
     pub title: String,
     /// Whether the title is a placeholder, because only the ID is known.
     pub untitled: bool,
-    /// The members, with their markers. Of a large room, they are known once it was open.
+    /// The members, with their markers. Those of a large room are loaded when it is opened.
     pub members: Vec<Member>,
     /// Names of senders in a room, who may have left it.
     pub names: BTreeMap<UserId, String>,
@@ -208,7 +208,7 @@ pub(crate) struct Chat {
     /// Loaded messages by sequence number. There may be gaps.
     pub messages: BTreeMap<u64, Message>,
     /// The sequence number of each loaded message by its ID, and those of its changes.
-    pub places: BTreeSet<(MessageId, u64)>,
+    pub seqs_by_id: BTreeSet<(MessageId, u64)>,
     /// Messages above `read` that do not count as unread: own ones, notes and changes.
     pub quiet: u64,
     /// Messages above `read` that mention the user.
@@ -224,10 +224,10 @@ pub(crate) struct Chat {
     pub scroll: Scroll,
     /// The selected message. Typed characters are commands for it.
     pub selection: Option<Selection>,
-    /// Long messages that are shown as a whole.
+    /// Long messages that the user has unfolded.
     pub unfolded: BTreeSet<At>,
     pub editor: Editor,
-    /// The text in the input is about another message.
+    /// Set while the input holds a reply, an edit or a reaction.
     pub intent: Option<Intent>,
     /// Retention has removed the messages up to this sequence number, as far as pages have shown.
     pub removed_upto: u64,
@@ -241,8 +241,8 @@ pub(crate) struct Chat {
     pub muted_until_ms: u64,
     pub unread_again: UnreadAgain,
     /// Number of messages that the user was notified of, and the last sequence number at that time.
-    pub told: (u64, u64),
-    /// When own messages were written that were committed later, by sequence number.
+    pub notified: (u64, u64),
+    /// The time at which each committed own message was written, by sequence number.
     pub written: BTreeMap<u64, u64>,
 }
 
@@ -263,7 +263,7 @@ impl Chat {
             last_seq: 0,
             read: 0,
             messages: BTreeMap::new(),
-            places: BTreeSet::new(),
+            seqs_by_id: BTreeSet::new(),
             quiet: 0,
             mentions: 0,
             last_own: 0,
@@ -281,7 +281,7 @@ impl Chat {
             fetch_failures: 0,
             muted_until_ms: 0,
             unread_again: UnreadAgain::default(),
-            told: (0, 0),
+            notified: (0, 0),
             written: BTreeMap::new(),
         }
     }
@@ -296,10 +296,10 @@ impl Chat {
         }
         (self.last_seq, self.read, self.last_own) = (0, 0, 0);
         (self.quiet, self.mentions, self.removed_upto) = (0, 0, 0);
-        (self.unread_again, self.told) = (UnreadAgain::default(), (0, 0));
+        (self.unread_again, self.notified) = (UnreadAgain::default(), (0, 0));
         self.written.clear();
         self.messages.clear();
-        self.places.clear();
+        self.seqs_by_id.clear();
         self.notices.clear();
         self.marker = None;
         self.scroll = Scroll::Bottom;
@@ -362,7 +362,7 @@ impl Chat {
 
     /// Whether every message that the user may see is loaded.
     #[must_use]
-    pub(crate) fn whole(&self) -> bool {
+    pub(crate) fn is_fully_loaded(&self) -> bool {
         let visible = (self.last_seq + 1).saturating_sub(self.first());
         !self.is_joined() || u64::try_from(self.messages.len()).is_ok_and(|n| n >= visible)
     }
@@ -386,9 +386,9 @@ impl Chat {
 
     /// The state to save for the next start.
     #[must_use]
-    pub(crate) fn kept(&self) -> Kept {
+    pub(crate) fn kept(&self) -> SavedChat {
         let (draft, answers) = self.draft();
-        Kept {
+        SavedChat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
             number: self.number,
@@ -419,7 +419,7 @@ impl Chat {
         }
         // A conversation with oneself has no markers but one's own.
         let alone = !self.members.iter().any(|m| Some(m.user) != me);
-        // Users of other clusters do not tell how far they have read a room.
+        // In rooms, read markers of users of other clusters are not available.
         let tells = |m: &&Member| self.room.is_none() || !m.name.contains('@');
         let marks = || self.members.iter().filter(tells).filter(|m| alone || Some(m.user) != me);
         let reach = Reach {
@@ -456,14 +456,14 @@ impl Chat {
         if seq > self.read {
             self.count(me, seq, &message);
         }
-        self.places.insert((message.place(), seq));
+        self.seqs_by_id.insert((message.place(), seq));
         self.messages.insert(seq, message);
         self.last_seq = self.last_seq.max(seq);
         true
     }
 
-    /// Counts a message above `read`. The server has counted the notes and mentions of a room up to
-    /// a certain message.
+    /// Counts a message above `read`. In a room, notes and mentions up to `counted_to` are skipped,
+    /// because the server has counted them.
     fn count(&mut self, me: Option<UserId>, seq: u64, message: &Message) {
         let is_new = self.room.as_ref().is_none_or(|room| seq > room.counted_to);
         let is_own = Some(message.sender) == me;
@@ -481,20 +481,20 @@ impl Chat {
             return;
         }
         if let Some(room) = &mut self.room {
-            room.pass(self.messages.range(self.read + 1..=read), read);
+            room.subtract_read(self.messages.range(self.read + 1..=read), read);
         }
         self.read = read;
         self.recount(me);
     }
 
-    /// Sets who the user is.
+    /// Recomputes what depends on the user's ID.
     pub(super) fn identify(&mut self, me: UserId) {
         let own = |(_, m): &(&u64, &Message)| m.sender == me && !m.is_quiet();
         self.last_own = self.messages.iter().rev().find(own).map_or(0, |(&seq, _)| seq);
         self.recount(Some(me));
     }
 
-    /// Recomputes the counts of what is above `read`.
+    /// Recomputes `quiet` and `mentions`.
     pub(super) fn recount(&mut self, me: Option<UserId>) {
         let counted = self.room.as_ref().map(|room| (room.notes, room.mentions));
         (self.quiet, self.mentions) = counted.unwrap_or_default();
@@ -519,7 +519,7 @@ impl Chat {
     /// Drops the messages before a sequence number.
     pub(super) fn unload(&mut self, first: u64) {
         self.messages = self.messages.split_off(&first);
-        self.places.retain(|(_, seq)| *seq >= first);
+        self.seqs_by_id.retain(|(_, seq)| *seq >= first);
     }
 }
 

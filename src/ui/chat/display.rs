@@ -1,9 +1,9 @@
 //! The terminal of the chat screen: draws the model in a theme, lends the terminal to the user's
-//! editor, and carries out changes of more than the cells, such as the title and notifications.
+//! editor, and handles output other than drawing, such as the title and notifications.
 
 use super::effect_runner::EffectRunner;
 use super::model::Model;
-use super::notify::{News, NotifyMethods};
+use super::notify::{Notification, NotifyMethods};
 use super::settings::Reload;
 use super::update::Msg;
 use super::{message, programs, view};
@@ -20,19 +20,19 @@ use tokio::process::Command;
 
 /// The program that shows notifications on a Linux desktop.
 const NOTIFIER: &str = "notify-send";
-/// How long it may take.
-const NOTIFIER_TIME: Duration = Duration::from_secs(10);
+/// Timeout for that program.
+const NOTIFIER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A change of the terminal outside of the cells.
+/// A terminal operation other than drawing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// Set the title. Empty brings back the one before.
+    /// Set the title. An empty one restores the original title.
     Title(String),
-    /// Tell the user of new messages.
-    Notify(News),
+    /// Notify the user of new messages.
+    Notify(Notification),
     /// Put this text into the clipboard.
     Copy(String),
-    /// Let the mouse scroll and choose conversations, or select text.
+    /// Turn mouse reporting on or off. While it is off, the mouse selects text.
     Mouse(bool),
     /// Draw with this theme; `None` picks one that suits the terminal. The name is valid.
     Theme(Option<String>),
@@ -52,24 +52,24 @@ pub(super) trait Surface {
 pub(super) struct Display {
     pub screen: Screen,
     theme: Theme,
-    /// The theme that the user wants.
+    /// Name of the theme that the user has chosen.
     wanted: Option<String>,
     background: Option<Background>,
     answers: AnswerFilter,
-    outlets: NotifyMethods,
+    notify_methods: NotifyMethods,
     reload: Option<Reload>,
 }
 
-/// A variable of the environment.
+/// Reads an environment variable.
 pub(super) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
 impl Display {
-    /// Takes the terminal.
+    /// Takes over the terminal.
     ///
     /// # Errors
-    /// The terminal refuses.
+    /// The terminal cannot be set up.
     pub(super) fn open(theme: Theme, model: &Model, reload: Option<Reload>) -> io::Result<Self> {
         let mut display = Self {
             screen: Screen::open()?,
@@ -77,7 +77,7 @@ impl Display {
             wanted: None,
             background: None,
             answers: AnswerFilter::default(),
-            outlets: outlets(),
+            notify_methods: notify_methods(),
             reload,
         };
         display.screen.set_mouse(model.settings.mouse);
@@ -103,13 +103,13 @@ impl Display {
         self.screen.draw(|frame| view::draw(model, theme, frame))
     }
 
-    /// Lends the terminal to the user's editor. Messages arrive and leave meanwhile.
+    /// Lends the terminal to the user's editor. Messages are still sent and received meanwhile.
     pub(super) async fn lend(&mut self, input: &mut Input) {
         input.pause().await;
         self.screen.lend();
     }
 
-    /// Converts a terminal event, unless it belongs to the terminal's answer to a question.
+    /// Converts a terminal event, unless it is part of the answer to the background colour query.
     pub(super) fn messages(&mut self, event: Event) -> Vec<Msg> {
         let (events, background) = self.answers.take(event);
         if background.is_some() {
@@ -120,15 +120,15 @@ impl Display {
         events.into_iter().filter_map(message).collect()
     }
 
-    /// Sets the theme. If it depends on the background, and the environment does not tell, asks the
-    /// terminal.
+    /// Sets the theme. If it depends on the background colour and the environment does not specify
+    /// that, queries the terminal.
     fn set_theme(&mut self, wanted: Option<String>) {
         let name = match (Theme::pick(wanted.as_deref(), &variable), self.background) {
             ("auto", Some(Background::Light)) => "light",
             ("auto", Some(Background::Dark)) => "dark",
             (name, _) => name,
         };
-        if name == "auto" && self.outlets.is_modern() && !self.answers.is_asked {
+        if name == "auto" && self.notify_methods.is_modern() && !self.answers.is_asked {
             self.answers.is_asked = true;
             self.screen.write(QUESTION);
         }
@@ -146,63 +146,65 @@ impl Surface for Display {
 
     fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg> {
         match change {
-            Change::Title(title) if self.outlets.is_modern() => self.screen.set_title(&title),
+            Change::Title(title) if self.notify_methods.is_modern() => {
+                self.screen.set_title(&title)
+            }
             Change::Title(_) => {}
-            Change::Notify(news) => {
+            Change::Notify(notification) => {
                 let via = &model.settings.notifications.via;
-                self.screen.write(&self.outlets.text(via, &news));
-                if self.outlets.uses_desktop(via) {
-                    runner.spawn(show_on_desktop(news));
+                self.screen.write(&self.notify_methods.text(via, &notification));
+                if self.notify_methods.uses_desktop(via) {
+                    runner.spawn(show_on_desktop(notification));
                 }
             }
             Change::Copy(text) => {
                 let write = |sequence: &str| self.screen.write(sequence);
-                return copy(text, self.outlets, runner, write);
+                return copy(text, self.notify_methods, runner, write);
             }
             Change::Mouse(on) => self.screen.set_mouse(on),
             Change::Theme(name) => self.set_theme(name),
-            Change::Reload => return Some(read_again(self.reload.as_ref())),
+            Change::Reload => return Some(reload_settings(self.reload.as_ref())),
         }
         None
     }
 }
 
-/// The ways to notify the user on this machine.
-pub(super) fn outlets() -> NotifyMethods {
+/// Detects the notification methods that are available on this machine.
+pub(super) fn notify_methods() -> NotifyMethods {
     let path = variable("PATH").unwrap_or_default();
     let has_notifier = path.split(':').any(|dir| Path::new(dir).join(NOTIFIER).is_file());
     NotifyMethods::of(variable, has_notifier)
 }
 
-/// Copies a text by the terminal, to which `write` writes, and by the desktop.
+/// Copies a text to the clipboards of both the terminal and the desktop. `write` sends an escape
+/// sequence to the terminal.
 pub(super) fn copy(
     text: String,
-    outlets: NotifyMethods,
+    notify_methods: NotifyMethods,
     runner: &EffectRunner,
     write: impl FnOnce(&str),
 ) -> Option<Msg> {
-    if !outlets.is_modern() && !programs::has_clipboard() {
+    if !notify_methods.is_modern() && !programs::has_clipboard() {
         let why = "Nothing was copied: neither this terminal nor the desktop has a clipboard";
-        return Some(Msg::Told(Err(why.to_owned())));
+        return Some(Msg::EffectDone(Err(why.to_owned())));
     }
-    write(&outlets.copy(&text));
+    write(&notify_methods.copy(&text));
     runner.spawn(programs::copy(text));
     None
 }
 
-/// Reads the settings again.
-pub(super) fn read_again(reload: Option<&Reload>) -> Msg {
-    let none = || Err("this chat has no settings to read".to_owned());
+pub(super) fn reload_settings(reload: Option<&Reload>) -> Msg {
+    let none = || Err("This chat has no settings file to reload".to_owned());
     Msg::Settings(Box::new(reload.map_or_else(none, |reload| reload())))
 }
 
 /// Shows a notification on the desktop of this machine. Errors are ignored: the terminal's title
 /// says what is unread, too.
-pub(super) async fn show_on_desktop(news: News) {
-    // The text may be read as HTML.
-    let text = news.text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+pub(super) async fn show_on_desktop(notification: Notification) {
+    // Notification daemons may interpret the text as HTML.
+    let text = notification.text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let mut command = Command::new(NOTIFIER);
-    command.args(["--app-name=rustchat", "--", &news.title, &text]);
+    command.args(["--app-name=rustchat", "--", &notification.title, &text]);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-    drop(tokio::time::timeout(NOTIFIER_TIME, command.status()).await);
+    drop(tokio::time::timeout(NOTIFIER_TIMEOUT, command.status()).await);
 }

@@ -18,7 +18,7 @@ pub(crate) enum Change {
     Edit(Box<str>),
     Deletion,
     Reaction(Box<str>),
-    /// The change was taken back.
+    /// The change was itself deleted.
     Nothing,
 }
 
@@ -40,13 +40,13 @@ impl Chat {
     /// The sequence number of a message, if it is loaded.
     #[must_use]
     pub(super) fn seq_of(&self, id: MessageId) -> Option<u64> {
-        let mut seqs = self.places.range((id, 0)..=(id, u64::MAX)).map(|(_, seq)| *seq);
+        let mut seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX)).map(|(_, seq)| *seq);
         seqs.find(|seq| self.messages.get(seq).is_some_and(|message| message.id == id))
     }
 
-    /// The loaded changes of a message, each with its sender's message.
+    /// The loaded changes of a message, each with the message that carries it.
     pub(super) fn changes(&self, id: MessageId) -> impl Iterator<Item = (&Message, &Change)> {
-        let seqs = self.places.range((id, 0)..=(id, u64::MAX));
+        let seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX));
         let messages = seqs.filter_map(move |(_, seq)| self.messages.get(seq));
         messages.filter_map(|message| match &message.content {
             Content::Change(change) => Some((message, change)),
@@ -56,7 +56,7 @@ impl Chat {
 
     #[must_use]
     pub(super) fn is_deleted(&self, message: &Message) -> bool {
-        // In rooms, the cluster has checked who deletes.
+        // In rooms, the cluster has already checked the permission to delete.
         let may_delete = |by: &Message| self.room.is_some() || by.sender == message.sender;
         matches!(message.content, Content::Deleted | Content::Change(Change::Nothing))
             || self
@@ -87,7 +87,7 @@ impl Chat {
 
     /// The markers after a message, such as `edited` and `[👍 2]`.
     #[must_use]
-    pub(super) fn signs(&self, message: &Message) -> Vec<String> {
+    pub(super) fn annotations(&self, message: &Message) -> Vec<String> {
         if self.is_deleted(message) {
             return Vec::new();
         }

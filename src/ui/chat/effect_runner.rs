@@ -19,14 +19,14 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 /// Time for the last texts to reach the disk when the screen closes.
-const LAST_TEXTS: Duration = Duration::from_secs(5);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Messages on their way to the outbox.
-type Written = (ChatKey, Recipient, Vec<Body>);
+type Outgoing = (ChatKey, Recipient, Vec<Body>);
 
 pub(super) struct EffectRunner {
     client: Client,
-    texts: Option<mpsc::Sender<Written>>,
+    texts: Option<mpsc::Sender<Outgoing>>,
     answers: mpsc::Sender<Msg>,
     sender: JoinHandle<()>,
     memory: Option<(watch::Sender<Memory>, JoinHandle<()>)>,
@@ -83,7 +83,7 @@ impl EffectRunner {
             | Effect::Members { .. }) => self.ask_about_rooms(effect),
             Effect::Search(wanted) => self.search(wanted),
             Effect::OpenLink(link) => {
-                self.ask(move |_| async move { Msg::Told(programs::open_link(link).await) });
+                self.ask(move |_| async move { Msg::EffectDone(programs::open_link(link).await) });
             }
             Effect::Inspect { chat, conversation, seq } => self.ask(move |client| async move {
                 Msg::Inspected { chat, seq, saved: client.saved(conversation, seq).await }
@@ -115,7 +115,7 @@ impl EffectRunner {
         self.ask(move |_| async move { Msg::Composed(programs::edit(text).await) });
     }
 
-    /// Runs work that ends with the screen at the latest.
+    /// Spawns a task that is cancelled when the screen closes.
     pub(super) fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
         let stop = self.stop.clone();
         self.tasks.spawn(async move {
@@ -160,7 +160,7 @@ impl EffectRunner {
                 return self.ask(move |client| export(client, order, file));
             }
         };
-        // This ends the search before it.
+        // This cancels the previous search.
         self.search.send_replace(number);
         let (mut wanted, stop) = (self.search.subscribe(), self.stop.clone());
         let searching = search(self.client.clone(), number, query, self.answers.clone());
@@ -204,7 +204,7 @@ impl EffectRunner {
                 }
             }
         };
-        drop(tokio::time::timeout(LAST_TEXTS, written).await);
+        drop(tokio::time::timeout(FLUSH_TIMEOUT, written).await);
         lost.extend(std::iter::from_fn(|| answers.try_recv().ok()));
         for msg in lost {
             if let Msg::NotSent { texts, .. } = msg {
@@ -225,7 +225,7 @@ impl EffectRunner {
 
 async fn write_all(
     client: Client,
-    mut written: mpsc::Receiver<Written>,
+    mut written: mpsc::Receiver<Outgoing>,
     answers: mpsc::Sender<Msg>,
 ) {
     while let Some((chat, to, bodies)) = written.recv().await {
@@ -235,7 +235,7 @@ async fn write_all(
     }
 }
 
-/// The typed texts. A deletion has none.
+/// The texts of these bodies, without deletions, which have none.
 fn texts(bodies: &[Body]) -> Vec<String> {
     let typed = bodies.iter().filter(|body| body.kind != KIND_DELETION);
     typed.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()
@@ -270,7 +270,7 @@ async fn remember(file: MemoryFile, mut news: watch::Receiver<Memory>, answers: 
         file = Some(open);
         // Report only the first failure: each change tries again.
         if let (Err(why), false) = (&saved, failed) {
-            drop(answers.try_send(Msg::NotKept(why.to_string())));
+            drop(answers.try_send(Msg::SaveFailed(why.to_string())));
         }
         failed = saved.is_err();
     }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use unicode_segmentation::UnicodeSegmentation;
 
-/// Names shown while one is completed.
+/// Maximum number of completion candidates.
 const NAMES: usize = 50;
 
 /// If `before` ends with the name of an emoji between colons, returns the length of that end and

@@ -99,7 +99,7 @@ fn lost(model: &mut Model, was_ready: bool) {
     }
 }
 
-/// Ends the outage and says how long it took.
+/// Clears the start time of the outage, and returns its duration as text.
 fn duration_text(model: &mut Model) -> String {
     let Some(since) = model.lost_at_ms.take() else { return String::new() };
     let ms = model.now_ms.saturating_sub(since);
@@ -149,7 +149,7 @@ fn append_notice(model: &mut Model, part: &str) {
     }
 }
 
-/// Adds a notice to a conversation, or appends it to the last one if both fold.
+/// Adds a notice to a conversation, or appends it to the last one if both have `folds` set.
 pub(super) fn notice(chat: &mut Chat, now_ms: u64, part: &str, folds: bool) {
     let after = chat.last_seq;
     let below = chat.pending.keys().next_back().copied();
@@ -179,8 +179,8 @@ pub(super) fn notice(chat: &mut Chat, now_ms: u64, part: &str, folds: bool) {
     }
 }
 
-/// Finds the user among the members. Conversations arrive before the first `Ready` says who they
-/// are.
+/// Finds the user among the members. Conversations arrive before the first `Ready`, which has the
+/// user's ID.
 pub(super) fn find_user(model: &mut Model, members: &[Member]) {
     let own = members.iter().find(|m| m.name == model.name).map(|m| m.user);
     if let (None, Some(me)) = (model.me, own) {
@@ -277,7 +277,7 @@ pub(super) fn update_unread_line(model: &mut Model, key: ChatKey) {
     let known = chat.marker.map(|(first, _)| first).filter(|first| *first > chat.read);
     let mut first = known.unwrap_or(chat.read + 1);
     if chat.messages.contains_key(&first) {
-        let mut news = chat.messages.range(first..).filter(|(_, m)| m.is_news(me));
+        let mut news = chat.messages.range(first..).filter(|(_, m)| m.can_be_unread(me));
         first = news.next().map_or(first, |(&seq, _)| seq);
     }
     if chat.unread_again.count > 0 {

@@ -35,14 +35,14 @@ pub(crate) fn lines(keymap: &Keymap) -> Vec<(String, &'static str)> {
         SELECTING.iter().map(|(key, help)| ((*key).to_owned(), *help)).chain(keys).collect(),
     );
     part("Keys", BINDINGS.iter().map(|b| (keymap.keys(b), b.help)).collect());
-    let command = |c: &super::commands::Command| (format!("/{} {}", c.name, c.takes), c.help);
+    let command = |c: &super::commands::Command| (format!("/{} {}", c.name, c.usage), c.help);
     let mut commands: Vec<_> = COMMANDS.iter().map(command).collect();
     commands.push(("//text".to_owned(), "send a text that begins with a slash"));
     part("Commands", commands);
     out
 }
 
-/// The line of the help with the keys for a selected message.
+/// Index of the help line at which the keys for a selected message begin.
 #[must_use]
 pub(super) fn of_selection(keymap: &Keymap) -> u16 {
     let heading = lines(keymap).iter().position(|(text, _)| text == SELECTION);
@@ -53,7 +53,7 @@ const SELECTION: &str = "Selected message (Ctrl+O)";
 
 const SELECTING: &[(&str, &str)] = &[
     ("up  down", "another message (also k and j)"),
-    ("enter", "show a long message as a whole, or fold it"),
+    ("enter", "show a long message in full, or fold it"),
     ("esc", "back to writing"),
 ];
 

@@ -57,7 +57,7 @@ fn words(saved: &Saved) -> String {
     let most = if *at_most { " at most" } else { "" };
     let names: Vec<String> = on.iter().map(|node_id| format!("n{node_id}")).collect();
     let servers = match (names.as_slice(), servers) {
-        (_, 0) => "no server says who has it".to_owned(),
+        (_, 0) => "no server reports where it is saved".to_owned(),
         ([], _) => "no server that answers has it yet".to_owned(),
         (names, all) => format!("on {} of {all} servers", names.join(" ")),
     };
@@ -71,12 +71,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_known_is_said() {
+    fn unknown_details_are_left_out() {
         let all =
             Saved { index: Some(4812), at_most: false, term: Some(7), on: vec![1, 3], servers: 3 };
         assert_eq!(words(&all), "log index 4812 · term 7 · on n1 n3 of 3 servers");
         let own = Saved { at_most: true, term: None, ..all };
         assert_eq!(words(&own), "log index 4812 at most · on n1 n3 of 3 servers");
-        assert_eq!(words(&Saved::default()), "no server says who has it");
+        assert_eq!(words(&Saved::default()), "no server reports where it is saved");
     }
 }

@@ -11,7 +11,7 @@ use crate::chat::write::RoomRole;
 use crate::limits;
 use crate::ui::cells;
 
-/// Cells of the message in the line above the input.
+/// Maximum width of the quoted message in the line above the input, in cells.
 const QUOTE: usize = 40;
 
 /// How the text in the input is sent.
@@ -22,7 +22,7 @@ pub(crate) enum IntentKind {
     React,
 }
 
-/// The text in the input is about another message.
+/// A reply, an edit or a reaction that is being written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Intent {
     pub kind: IntentKind,
@@ -32,7 +32,7 @@ pub(crate) struct Intent {
 }
 
 impl Chat {
-    /// Begins to write about another message. `text` replaces the input, except for an answer.
+    /// Starts a reply, an edit or a reaction. `text` replaces the input, except for a reply.
     fn intend(&mut self, kind: IntentKind, message: MessageId, text: &str) {
         self.forget_intent();
         let mut draft = String::new();
@@ -52,8 +52,8 @@ impl Chat {
         true
     }
 
-    /// Takes back an edit or a reaction that was begun. An answer stays.
-    pub(super) fn end_change(&mut self) {
+    /// Cancels an edit or a reaction in progress, but not a reply.
+    pub(super) fn cancel_change(&mut self) {
         if self.intent.as_ref().is_some_and(|intent| intent.kind != IntentKind::Reply) {
             self.forget_intent();
         }
@@ -61,7 +61,7 @@ impl Chat {
 
     /// Prepends a returned text to the draft. An edit or a reaction in progress is unchanged, and
     /// the text appears once it ends.
-    pub(super) fn give_back(&mut self, text: &str) {
+    pub(super) fn prepend_to_draft(&mut self, text: &str) {
         let before = |written: &str| {
             if written.is_empty() { text.to_owned() } else { format!("{text}\n{written}") }
         };
@@ -73,7 +73,7 @@ impl Chat {
         }
     }
 
-    /// The message that is being written, without an edit or a reaction, and which one it answers.
+    /// The draft, ignoring any edit or reaction in progress, and the message that it replies to.
     #[must_use]
     pub(super) fn draft(&self) -> (&str, Option<MessageId>) {
         match &self.intent {
@@ -86,7 +86,7 @@ impl Chat {
     }
 
     /// Restores a saved draft as an answer to this message.
-    pub(super) fn answer_again(&mut self, message: Option<MessageId>) {
+    pub(super) fn restore_reply(&mut self, message: Option<MessageId>) {
         let (kind, draft) = (IntentKind::Reply, String::new());
         self.intent = message.map(|message| Intent { kind, message, draft });
     }
@@ -96,7 +96,7 @@ impl Chat {
         std::iter::successors(self.nth_last(1), |at| self.above(*at)).find(|at| is_meant(*at))
     }
 
-    /// Whether this user has written a message.
+    /// Whether `user` wrote the message at `at`.
     pub(super) fn is_by(&self, user: Option<UserId>, at: At) -> bool {
         match at {
             At::Committed(seq) => {
@@ -107,18 +107,18 @@ impl Chat {
     }
 }
 
-/// A text as it is typed: one slash at the start would make it a command.
+/// Escapes a text for the input: a leading slash is doubled, so that it is not a command.
 pub(super) fn typed(text: &str) -> String {
     if text.starts_with('/') { format!("/{text}") } else { text.to_owned() }
 }
 
-/// A message that others can refer to.
+/// The message at `at`, if it is committed and not deleted.
 fn committed(chat: &Chat, at: At) -> Result<&Message, String> {
     let At::Committed(seq) = at else {
-        return Err("It has to be sent first".to_owned());
+        return Err("That message has not been sent yet".to_owned());
     };
     let message = chat.messages.get(&seq).filter(|message| !chat.is_deleted(message));
-    message.ok_or_else(|| "It was deleted".to_owned())
+    message.ok_or_else(|| "That message was deleted".to_owned())
 }
 
 /// The open conversation and one of its messages.
@@ -138,7 +138,7 @@ fn begin(model: &mut Model, kind: IntentKind, message: MessageId, text: &str) {
     }
 }
 
-/// Answers a message with the next text.
+/// Makes the next text that is sent a reply to this message.
 pub(super) fn reply(model: &mut Model, at: At) -> Result<(), String> {
     let id = here(model, at)?.1.id;
     begin(model, IntentKind::Reply, id, "");
@@ -149,7 +149,7 @@ pub(super) fn reply(model: &mut Model, at: At) -> Result<(), String> {
 pub(super) fn edit(model: &mut Model, at: At) -> Result<(), String> {
     let (chat, message) = here(model, at)?;
     if Some(message.sender) != model.me {
-        return Err("Only its author can edit it".to_owned());
+        return Err("Only the author can edit a message".to_owned());
     }
     let (id, text) = (message.id, typed(chat.text_of(message).unwrap_or_default()));
     begin(model, IntentKind::Edit, id, &text);
@@ -164,7 +164,7 @@ pub(super) fn react(model: &mut Model, at: At) -> Result<(), String> {
     Ok(())
 }
 
-/// Deletes a message once the user has confirmed it. `again` says how.
+/// Deletes a message once the user has confirmed it. `again` is the hint on how to confirm.
 pub(super) fn delete(
     model: &mut Model,
     at: At,
@@ -175,7 +175,7 @@ pub(super) fn delete(
     let is_moderator = chat.role().is_some_and(|role| role >= RoomRole::Moderator);
     if Some(message.sender) != model.me && !is_moderator {
         let moderators = if chat.room.is_some() { " and moderators" } else { "" };
-        return Err(format!("Only its author{moderators} can delete it"));
+        return Err(format!("Only the author{moderators} can delete a message"));
     }
     let (key, id) = (chat.key, message.id);
     let confirmation = Some((Confirmation::Delete, id.to_string()));
@@ -189,7 +189,7 @@ pub(super) fn delete(
     Ok(())
 }
 
-/// Sends a reaction, or takes back the same one.
+/// Sends a reaction, or deletes it if the user has already sent the same one.
 pub(super) fn send_reaction(
     model: &mut Model,
     key: ChatKey,
@@ -231,9 +231,10 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
             }
             Ok(())
         }
-        IntentKind::Edit => {
-            Err(format!("One message has at most {}", long::size(limits::BODY_BYTES)))
-        }
+        IntentKind::Edit => Err(format!(
+            "Too long: an edit must fit into one message of {}",
+            long::size(limits::BODY_BYTES)
+        )),
     };
     match done {
         Ok(()) => {
@@ -246,15 +247,15 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     true
 }
 
-/// Makes messages of texts from the input. The first one answers another message if the user wants
-/// that.
+/// Converts texts from the input to bodies. If a reply is in progress, the first body is that
+/// reply.
 pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
     let is_answer = |intent: &mut Intent| intent.kind == IntentKind::Reply;
     let intent = model.chat_mut(key).and_then(|chat| chat.intent.take_if(is_answer));
     answers(texts, intent.map(|intent| intent.message))
 }
 
-/// Makes messages of texts, of which the first one answers `message`.
+/// Converts texts to bodies, of which the first one replies to `message`.
 pub(super) fn answers(texts: Vec<String>, mut message: Option<MessageId>) -> Vec<Body> {
     let body = |text: String| match message.take() {
         Some(message) => Body::reply(text, message),
@@ -263,11 +264,11 @@ pub(super) fn answers(texts: Vec<String>, mut message: Option<MessageId>) -> Vec
     texts.into_iter().map(body).collect()
 }
 
-/// Puts a withdrawn message back into the input, if it is about another one. Returns false if not:
-/// the input is then free for its text.
+/// Restores the intent of a withdrawn message. Returns false if the caller still has to restore its
+/// text, as for ordinary messages and replies.
 pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
     let Some(chat) = model.chat_mut(key) else { return false };
-    chat.end_change();
+    chat.cancel_change();
     let Some(message) = body.refers_to else { return false };
     let text = typed(&String::from_utf8_lossy(&body.data));
     match body.kind {
@@ -283,7 +284,7 @@ pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
     true
 }
 
-/// What the input is for, in words.
+/// Describes the reply, edit or reaction in progress.
 #[must_use]
 pub(crate) fn summary(model: &Model) -> Option<String> {
     let chat = model.current()?;
@@ -295,5 +296,5 @@ pub(crate) fn summary(model: &Model) -> Option<String> {
     };
     let quoted = cells::clip(&chat.quoted((model.me, &model.name), intent.message), QUOTE);
     let back = if model.is_plain { ", an empty line" } else { " · Esc" };
-    Some(format!("{what} {quoted}{back} takes it back"))
+    Some(format!("{what} {quoted}{back} cancels"))
 }

@@ -1,5 +1,4 @@
-//! Commands for answering, editing and deleting messages, and for reacting to them, for those who
-//! type rather than press keys.
+//! The commands `/reply`, `/edit`, `/delete` and `/react`.
 
 use super::model::{Chat, Model};
 use super::selection::At;
@@ -7,7 +6,8 @@ use super::update::{Effect, write};
 use super::{intent, keys};
 use crate::client::LocalId;
 
-/// Splits `[N] [TEXT]` into the N-th last message and the text. Without a number, `usual` chooses.
+/// Splits `[N] [TEXT]` into the N-th last message and the text. Without a number, `usual` picks the
+/// message.
 fn target<'a>(
     model: &Model,
     rest: &'a str,
@@ -52,7 +52,7 @@ pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     let own = |chat: &Chat| chat.last_where(|at| chat.is_by(model.me, at));
     let (at, text) = target(model, rest, own)?;
     if !text.is_empty() {
-        return Err("/edit [N]: the text comes into the input, where you change it".to_owned());
+        return Err("/edit [N] takes no text: it puts the message into the input".to_owned());
     }
     match at {
         At::Unsent(id) => withdraw(model, id, effects),

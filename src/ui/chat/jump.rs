@@ -27,7 +27,7 @@ pub(super) fn to_message(
     seq: u64,
 ) -> Result<(), String> {
     let Some(chat) = model.by_id(conversation) else {
-        return Err("This conversation is not here any more".to_owned());
+        return Err("This conversation is no longer available".to_owned());
     };
     let key = chat.key;
     if !(chat.first()..=chat.last_seq).contains(&seq) {

@@ -46,8 +46,8 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
     }
 }
 
-/// Types a character. The colon after the name of an emoji inserts the emoji; undo brings the name
-/// back.
+/// Types a character. The colon after the name of an emoji inserts the emoji; undo restores the
+/// name.
 fn insert(model: &mut Model, c: char) {
     let editor = model.editor_mut().0;
     editor.insert(c);
@@ -183,14 +183,14 @@ pub(super) fn line(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     }
     editor.paste(text);
     enter(model, effects);
-    put_back(model);
+    restore_draft(model);
 }
 
 /// Sets the draft aside for a command. Also cancels an edit, or text typed much later would replace
 /// the message.
 fn set_aside(model: &mut Model) {
     if let Some(chat) = model.current_mut() {
-        chat.end_change();
+        chat.cancel_change();
     }
     let draft = model.editor().text().to_owned();
     if draft.is_empty() || is_command(&draft) {
@@ -201,8 +201,8 @@ fn set_aside(model: &mut Model) {
     model.aside = Some((model.open, draft, intent));
 }
 
-/// Returns the draft that a command replaced, once the input is free.
-pub(super) fn put_back(model: &mut Model) {
+/// Restores the draft that a command replaced, once the input is empty.
+pub(super) fn restore_draft(model: &mut Model) {
     let Some((key, draft, intent)) = model.aside.take() else { return };
     match model.chats.iter_mut().find(|chat| Some(chat.key) == key) {
         Some(chat) if chat.editor.is_empty() && chat.intent.is_none() => {
@@ -224,7 +224,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let text = model.editor().text().to_owned();
     if text.trim().is_empty() {
         if model.is_plain && forget_intent(model) {
-            return model.show_info("What you write next is a message of its own");
+            return model.show_info("Cancelled. Your next line is an ordinary message");
         }
         let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
         if let Some(name) = model.current().filter(invited).map(|chat| chat.title.clone()) {
@@ -287,7 +287,7 @@ fn body(text: &str) -> &str {
     body.trim_end_matches('\n')
 }
 
-/// Sends a text that is too long for one message as parts that are read as one.
+/// Sends a text that is too long for one message as a [`bundle`] of parts.
 fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
     let Some(key) = model.open else { return };
     let texts = bundle::split(body(model.editor().text()));
@@ -303,7 +303,7 @@ pub(super) fn compose(model: &mut Model, effects: &mut Vec<Effect>) {
     effects.push(Effect::Compose(model.editor().text().to_owned()));
 }
 
-/// Shows the messages alone, or everything again.
+/// Toggles the bare view, which hides everything beside the messages.
 pub(super) fn toggle_bare(model: &mut Model) {
     let panes = &mut model.settings.panes;
     panes.bare = !panes.bare;
@@ -398,7 +398,7 @@ pub(super) fn next_unread(model: &mut Model) {
     let me = model.me;
     let oldest = |chat: &&Chat| {
         let mut above = chat.messages.range(chat.read + 1..);
-        let first = above.find(|(_, m)| m.is_news(me)).map_or(u64::MAX, |(_, m)| m.at_ms);
+        let first = above.find(|(_, m)| m.can_be_unread(me)).map_or(u64::MAX, |(_, m)| m.at_ms);
         (chat.alerts() == 0, first)
     };
     let is_open = |chat: &Chat| Some(chat.key) == model.open;

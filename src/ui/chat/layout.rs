@@ -22,10 +22,10 @@ pub(crate) const PROMPT: u16 = 2;
 /// Parts of the screen that the user has hidden.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Panes {
-    /// Both columns at the sides, and everything to the left of the messages. The mouse then
-    /// selects their text alone.
+    /// Hides both side columns and everything to the left of the messages, so that the mouse
+    /// selects only their text.
     pub bare: bool,
-    /// The list of conversations.
+    /// Hides the list of conversations.
     pub no_list: bool,
 }
 

@@ -1,5 +1,5 @@
-//! The text of messages as lines of the timeline. To lay out a long text takes time, so the lines
-//! are kept until the width or the way of reading changes.
+//! The text of messages as lines of the timeline. Laying out a long text is slow, so the lines are
+//! cached until the width or the display options change.
 
 use super::markdown::{self, Mark, Part};
 use super::{bundle, emoji};
@@ -11,14 +11,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Bytes of texts whose lines are kept: several times what a large screen shows.
+/// Maximum bytes of text in the cache: several times what a large screen shows.
 const BYTES: usize = 2 * 1024 * 1024;
 /// Messages with more lines than this are folded.
 const LONG: usize = 20;
-/// Lines that stay of a folded message.
+/// Lines of a folded message that stay visible.
 const FOLDED: usize = 12;
 
-/// How the reader wants to see messages.
+/// Display options for messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Reading {
     /// Applies marks such as `**` instead of showing them.
@@ -74,8 +74,8 @@ pub(super) fn folded(text: &str, lines: usize) -> usize {
 }
 
 #[derive(Clone, Debug, Default)]
-struct Kept {
-    /// The width and the way of reading.
+struct CachedLines {
+    /// The width and the options with which the cached lines were laid out.
     by: Option<(usize, Reading)>,
     lines: BTreeMap<Box<str>, Arc<[MarkedLine]>>,
     /// Bytes of the texts.
@@ -84,23 +84,23 @@ struct Kept {
 
 /// The lines of recently shown texts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LineCache(RefCell<Kept>);
+pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
     /// The lines of a text, with at most `width` cells each.
     #[must_use]
     pub(super) fn lines(&self, text: &str, width: usize, reading: Reading) -> Arc<[MarkedLine]> {
-        let mut kept = self.0.borrow_mut();
+        let mut cached = self.0.borrow_mut();
         let by = Some((width, reading));
-        if kept.by != by || kept.bytes + text.len() > BYTES {
-            *kept = Kept { by, ..Kept::default() };
+        if cached.by != by || cached.bytes + text.len() > BYTES {
+            *cached = CachedLines { by, ..CachedLines::default() };
         }
-        if let Some(lines) = kept.lines.get(text) {
+        if let Some(lines) = cached.lines.get(text) {
             return Arc::clone(lines);
         }
         let lines: Arc<[MarkedLine]> = lay_out(text, width, reading).into();
-        kept.bytes += text.len();
-        kept.lines.insert(text.into(), Arc::clone(&lines));
+        cached.bytes += text.len();
+        cached.lines.insert(text.into(), Arc::clone(&lines));
         lines
     }
 }
@@ -142,7 +142,7 @@ fn row_of(line: &str, ends: &[(usize, Mark)], row: Range<usize>, width: usize) -
         start = end;
     }
     let marked = MarkedLine(parts.into());
-    // Characters that would join are wider in separate parts.
+    // A grapheme that is split across parts can become wider.
     if marked.width() > width { plain(whole) } else { marked }
 }
 

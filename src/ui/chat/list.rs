@@ -1,5 +1,5 @@
-//! A list over the screen in which one moves and chooses: rooms to join, members to write to,
-//! conversations, or messages that wait.
+//! An overlay with a list to choose from: rooms to join, members to write to, conversations, or
+//! queued messages.
 
 use super::model::{Chat, ChatKey, Model};
 use super::rooms::{Room, join};
@@ -16,10 +16,9 @@ use crate::wire::message::{ConversationInfo, Member};
 use crossterm::event::{KeyCode, KeyEvent};
 use std::cmp::Reverse;
 
-/// One row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
-    /// Of a room, with the `#`, or of a user.
+    /// Name of a room, with the `#`, or of a user.
     pub name: String,
     pub detail: String,
     /// `None` for a room.
@@ -32,7 +31,7 @@ pub(crate) enum ListKind {
     Rooms(String),
     /// The members of a room.
     Members(ConversationId),
-    /// Conversations whose names fit a search, and people without one.
+    /// Conversations whose names match a search, and matching users without a conversation.
     Switcher { search: String, keys: Vec<Option<ChatKey>> },
     /// Own messages that wait.
     Waiting(Vec<queue::Waiting>),
@@ -181,7 +180,7 @@ fn fill(model: &mut Model, kind: &ListKind, entries: Result<Vec<Entry>, ClientEr
     }
 }
 
-/// Moves in the open list, chooses or closes it. Returns true if the key goes on to the input.
+/// Moves in the open list, chooses or closes it. Returns true if the key is passed on to the input.
 pub(super) fn press(
     model: &mut Model,
     key: KeyEvent,
@@ -220,7 +219,7 @@ pub(super) fn press(
 /// Opens the selected room, which joins it, or the conversation with the selected member.
 fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
     let chosen = model.list.as_ref().and_then(|list| list.entries.as_ref()?.get(list.selected));
-    // Nobody can write to everybody in another cluster.
+    // `*@cluster` stands for all users of a cluster, and cannot be a recipient.
     let chosen = chosen.filter(|entry| !entry.name.starts_with(EVERYBODY));
     let Some(name) = chosen.map(|entry| entry.name.clone()) else { return };
     model.list = None;

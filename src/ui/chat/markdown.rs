@@ -1,6 +1,6 @@
-//! Markdown in messages, as far as chats use it: bold, italic, code, quotes and lists. Every line
-//! stays a line, and only marks such as `**` are left out, never a word. Takes linear time and
-//! accepts any text, because one message must not stop the screens of all its readers.
+//! The subset of Markdown that chats use: bold, italic, code, quotes and lists. Line breaks are
+//! preserved, and only marks such as `**` are left out, never a word. Takes linear time and accepts
+//! any text, because one message must not stop the screens of all its readers.
 
 use super::links;
 use std::ops::Range;
@@ -34,9 +34,9 @@ const EMPHASIS: [(char, usize, u8); 4] = [
     ('*', 3, Mark::BOLD.0 | Mark::ITALIC.0),
     ('_', 1, Mark::ITALIC.0),
 ];
-/// Characters that may stand before emphasis, besides spaces.
+/// Characters that may precede emphasis, besides spaces.
 const BEFORE: &str = "([{\"'*_~>";
-/// Characters that may stand after emphasis, besides spaces.
+/// Characters that may follow emphasis, besides spaces.
 const AFTER: &str = ")]}\"'*_~.,;:!?";
 
 /// The lines of a text. A carriage return at the end of a line is dropped.
@@ -59,7 +59,7 @@ pub(crate) fn plain(text: &str) -> Vec<Vec<Part<'_>>> {
 #[must_use]
 pub(crate) fn parse(text: &str) -> Vec<Vec<Part<'_>>> {
     let lines: Vec<&str> = lines(text).collect();
-    // Without an end, a fence is text.
+    // A fence that is never closed is ordinary text.
     let last_end = lines.iter().rposition(|line| is_fence_end(line));
     let mut out = Vec::with_capacity(lines.len());
     let mut is_code = false;
@@ -152,7 +152,7 @@ fn mark_code(line: &str, marks: &mut [u8]) {
     let mut rest = ticks.as_slice();
     while let Some((open, after)) = rest.split_first() {
         rest = after;
-        // Few searches fail: each has another length.
+        // This is not quadratic: a search fails at most once for each run length.
         let Some(at) = after.iter().position(|close| close.len() == open.len()) else { continue };
         let Some(close) = after.get(at) else { continue };
         if line.get(open.end..close.start).is_some_and(|code| !code.trim().is_empty()) {
@@ -164,8 +164,8 @@ fn mark_code(line: &str, marks: &mut [u8]) {
     }
 }
 
-/// Marks bold and italic text. Both ends stand at the edge of a word, so that `2*3*4`, `*.rs` and
-/// `snake_case` stay as they are.
+/// Marks bold and italic text. Both delimiters must be at word boundaries, so that `2*3*4`, `*.rs`
+/// and `snake_case` stay as they are.
 fn mark_emphasis(line: &str, marks: &mut [u8]) {
     // Where emphasis of each kind has begun.
     let mut open: [Option<usize>; EMPHASIS.len()] = [None; EMPHASIS.len()];

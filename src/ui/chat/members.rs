@@ -1,5 +1,5 @@
-//! Who is in a room. Small rooms come with their members. Those of a larger one are requested when
-//! it is opened; then its notes tell who joins and leaves.
+//! The member lists of rooms. The server sends small rooms with their members. Those of a larger
+//! one are requested when it is opened; after that, the room's notes keep the list up to date.
 
 use super::model::{Chat, Model};
 use super::update::Effect;
@@ -24,7 +24,7 @@ impl Chat {
 /// Requests the members of the open room, unless they are known or too many for one page.
 pub(super) fn request(model: &mut Model) -> Option<Effect> {
     let is_ready = model.ready();
-    // Of a room of another cluster, servers know only the members here.
+    // For a room of another cluster, the servers know only the local members.
     let chat = model.current_mut().filter(|chat| is_ready && !chat.title.contains('@'))?;
     let (id, room) = (chat.id?, chat.room.as_mut()?);
     let fits = usize::try_from(room.info.members).is_ok_and(|n| n <= limits::ROOM_PAGE);
@@ -92,7 +92,7 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Set(..) => {}
     }
     if is_known {
-        // Also somebody who was only invited can be removed.
+        // Recount, because a removed user may have been only invited, and thus never counted.
         *count = u32::try_from(members.len()).unwrap_or(u32::MAX);
     }
     let members = std::mem::take(members);

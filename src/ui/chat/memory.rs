@@ -29,7 +29,7 @@ const HOME: &str = "home";
 /// Saved state of one conversation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Kept {
+pub(crate) struct SavedChat {
     pub title: String,
     /// The conversation ID; empty before the first message.
     pub id: String,
@@ -51,7 +51,7 @@ pub(crate) struct Kept {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Memory {
-    conversations: BTreeMap<String, Kept>,
+    conversations: BTreeMap<String, SavedChat>,
     /// Others may not see that the user is online or writing.
     pub hides_presence: bool,
     /// The user does not want to see who is online or writing.
@@ -64,7 +64,7 @@ impl Memory {
         self.conversations.values().map(|kept| kept.number)
     }
 
-    /// Keeps texts that could not be sent. Up brings them back while no conversation is open.
+    /// Keeps texts that could not be sent. The Up key recalls them while no conversation is open.
     pub(crate) fn keep(&mut self, texts: Vec<String>) {
         self.conversations.entry(HOME.to_owned()).or_default().sent.extend(texts);
     }
@@ -240,7 +240,7 @@ impl Model {
         (chat.muted_until_ms, chat.unread_again) = (kept.muted_until_ms, kept.unread_again);
         if chat.editor.is_empty() && chat.editor.history().is_empty() {
             chat.editor = Editor::restored(&kept.draft, kept.sent);
-            chat.answer_again(MessageId::parse(&kept.answers));
+            chat.restore_reply(MessageId::parse(&kept.answers));
         }
     }
 
@@ -253,12 +253,14 @@ impl Model {
         memory.conversations.extend(each);
         let (draft, sent) = (self.home.draft().to_owned(), self.home.history().to_vec());
         if !draft.is_empty() || !sent.is_empty() {
-            memory.conversations.insert(HOME.to_owned(), Kept { draft, sent, ..Kept::default() });
+            memory
+                .conversations
+                .insert(HOME.to_owned(), SavedChat { draft, sent, ..SavedChat::default() });
         }
         memory
     }
 
-    /// Notes that something to be saved has changed.
+    /// Marks the state as unsaved.
     pub(super) fn change(&mut self) {
         let first = self.unsaved.map_or(self.now_ms, |(first, _)| first);
         self.unsaved = Some((first, self.now_ms));
@@ -285,12 +287,12 @@ fn parse_user(text: &str) -> Option<UserId> {
 mod tests {
     use super::*;
 
-    fn kept(draft: &str, latest_ms: u64, sent: &[&str]) -> Kept {
+    fn kept(draft: &str, latest_ms: u64, sent: &[&str]) -> SavedChat {
         let sent = sent.iter().map(|text| (*text).to_owned()).collect();
-        Kept { draft: draft.into(), latest_ms, sent, ..Kept::default() }
+        SavedChat { draft: draft.into(), latest_ms, sent, ..SavedChat::default() }
     }
 
-    fn memory(all: &[(&str, Kept)]) -> Memory {
+    fn memory(all: &[(&str, SavedChat)]) -> Memory {
         let conversations = all.iter().map(|(key, kept)| ((*key).to_owned(), kept.clone()));
         Memory { conversations: conversations.collect(), ..Memory::default() }
     }

@@ -1,5 +1,6 @@
 //! The chat screen: a list of conversations, the timeline, the input, and a status line that
-//! reports the state of the connection and the cluster. [`plain`] shows the same as lines.
+//! reports the state of the connection and the cluster. [`plain`] prints the same content line by
+//! line instead.
 
 pub(crate) mod choice;
 pub(crate) mod display;
@@ -59,7 +60,7 @@ use crate::clock::now_ms;
 use crate::limits;
 use crate::ui::backend::usable;
 use crate::ui::input::Input;
-use crate::ui::terminal::{Continued, Ending};
+use crate::ui::terminal::{Continued, ExitSignals};
 use crate::ui::theme::Theme;
 use anyhow::Context;
 use crossterm::event::Event;
@@ -97,7 +98,7 @@ pub(crate) enum Ended {
         /// comes back.
         unsent: Vec<(u64, String)>,
     },
-    /// The client failed for good.
+    /// The client failed permanently.
     Failed(ClientError),
 }
 
@@ -149,12 +150,12 @@ async fn show(
     model: &mut Model,
     (file, reload): (Option<MemoryFile>, Option<Reload>),
 ) -> anyhow::Result<Option<ClientError>> {
-    let mut ending = Ending::listen().context("signals cannot be handled")?;
+    let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut continued = Continued::listen().context("signals cannot be handled")?;
     let display = Display::open(theme, model, reload);
     let mut display = display.context("the terminal cannot be used")?;
     let mut input = Input::open().context("the terminal cannot be read")?;
-    let (control, mut answers) = EffectRunner::new(client.clone(), file);
+    let (runner, mut answers) = EffectRunner::new(client.clone(), file);
     model.size = display.screen.size();
     let mut changes = client.changes();
     changes.mark_changed();
@@ -174,7 +175,7 @@ async fn show(
         }
         let mut batch = VecDeque::from([Msg::Now(now_ms())]);
         tokio::select! {
-            () = ending.signal_while(display.screen.is_lent()) => break Ok(None),
+            () = exit_signals.signal_while(display.screen.is_lent()) => break Ok(None),
             () = continued.signal(), if !display.screen.is_lent() => {
                 drop(display.screen.take_again());
             }
@@ -195,25 +196,25 @@ async fn show(
             () = tokio::time::sleep_until(drawn + FRAME), if dirty => continue,
         }
         dirty = true;
-        match react(model, batch, &control, &mut display) {
-            Next::End(failed) => break Ok(failed),
+        match handle_batch(model, batch, &runner, &mut display) {
+            LoopStep::End(failed) => break Ok(failed),
             // If the terminal cannot be taken back, the next frame reports it.
-            Next::Suspend => drop(display.screen.suspend(&mut continued).await),
-            Next::Compose(text) => {
+            LoopStep::Suspend => drop(display.screen.suspend(&mut continued).await),
+            LoopStep::Compose(text) => {
                 display.lend(&mut input).await;
-                control.compose(text);
+                runner.compose(text);
             }
-            Next::GoOn => {}
+            LoopStep::Continue => {}
         }
     };
     input.close().await;
     drop(display);
-    control.finish(answers, model.memory()).await;
+    runner.finish(answers, model.memory()).await;
     ended
 }
 
-/// Converts a client event, and those that have already arrived after it. Without one, the client
-/// has ended.
+/// Converts a client event, and those that have already arrived after it. `None` means that the
+/// client has stopped.
 fn client_messages(
     client: &Client,
     first: Option<ClientEvent>,
@@ -246,8 +247,8 @@ fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
 }
 
 /// What the event loop does after a batch of messages.
-enum Next {
-    GoOn,
+enum LoopStep {
+    Continue,
     Suspend,
     /// Lend the terminal to the user's editor, for this text.
     Compose(String),
@@ -255,12 +256,12 @@ enum Next {
 }
 
 /// Handles a batch of messages and all that follows from them.
-fn react(
+fn handle_batch(
     model: &mut Model,
     mut batch: VecDeque<Msg>,
-    control: &EffectRunner,
+    runner: &EffectRunner,
     surface: &mut impl Surface,
-) -> Next {
+) -> LoopStep {
     let (mut quits, mut suspends, mut composes) = (false, false, None);
     while let Some(msg) = batch.pop_front() {
         let mut effects = update(model, msg);
@@ -273,28 +274,28 @@ fn react(
                 Effect::Suspend => suspends = true,
                 Effect::Compose(text) => composes = Some(text),
                 Effect::Redraw => surface.redraw(),
-                Effect::Display(change) => batch.extend(surface.apply(change, model, control)),
-                effect => batch.extend(control.apply(effect)),
+                Effect::Display(change) => batch.extend(surface.apply(change, model, runner)),
+                effect => batch.extend(runner.apply(effect)),
             }
         }
     }
     match composes {
-        Some(text) => Next::Compose(text),
+        Some(text) => LoopStep::Compose(text),
         None => next(model, quits, suspends),
     }
 }
 
 /// The event loop's next step, given the model and whether the user quits or suspends the chat.
-fn next(model: &Model, quits: bool, suspends: bool) -> Next {
+fn next(model: &Model, quits: bool, suspends: bool) -> LoopStep {
     match &model.connection {
-        // The user's editor may have the terminal: it ends first, and its text is kept.
-        _ if model.is_composing => Next::GoOn,
+        // Wait for the user's editor to exit first, so that its text is not lost.
+        _ if model.is_composing => LoopStep::Continue,
         Connection::Failed(error) if quits || model.node_id.is_none() => {
-            Next::End(Some(error.clone()))
+            LoopStep::End(Some(error.clone()))
         }
-        _ if quits => Next::End(None),
-        _ if suspends => Next::Suspend,
-        _ => Next::GoOn,
+        _ if quits => LoopStep::End(None),
+        _ if suspends => LoopStep::Suspend,
+        _ => LoopStep::Continue,
     }
 }
 

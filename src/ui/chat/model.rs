@@ -35,7 +35,7 @@ const FLASH_MS: u64 = 8_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StatusMessage {
     pub text: String,
-    /// An error stays until it expires; a hint also goes with the next key.
+    /// An error stays until it expires; a hint also disappears with the next key.
     pub error: bool,
     /// Unix time in milliseconds.
     pub until_ms: u64,
@@ -131,18 +131,18 @@ pub(crate) struct Model {
     pub touched: bool,
     /// State saved by earlier processes that no conversation has taken over yet.
     pub memory: Memory,
-    /// When something to be saved first and last changed since it was saved.
+    /// Times of the first and the last change since the state was last saved.
     pub unsaved: Option<(u64, u64)>,
     /// Keys and commands change these until the program ends.
     pub settings: Settings,
     /// Only lines are written, one for each event, instead of a screen.
     pub is_plain: bool,
-    /// The terminal's title; empty if it has its own.
+    /// The title set on the terminal; empty if its original title is shown.
     pub title: String,
     /// Since when a notification is pending.
-    pub news_ms: Option<u64>,
+    pub notify_pending_ms: Option<u64>,
     /// Time of the last notification.
-    pub told_ms: u64,
+    pub notified_ms: u64,
     started_ms: u64,
     pub(super) next_key: u32,
 }
@@ -196,14 +196,14 @@ impl Model {
             settings: Settings::default(),
             is_plain: false,
             title: String::new(),
-            news_ms: None,
-            told_ms: 0,
+            notify_pending_ms: None,
+            notified_ms: 0,
             started_ms: now_ms,
             next_key: 0,
         }
     }
 
-    /// Sets who the user is, and recomputes what depends on it.
+    /// Sets the user's ID, and recomputes what depends on it.
     pub(super) fn identify(&mut self, me: UserId) {
         if self.me == Some(me) {
             return;
@@ -304,7 +304,7 @@ impl Model {
         let Some(chat) = self.chat_mut(into) else { return };
         if is_open {
             // The merged draft must not become part of an edit in progress.
-            chat.end_change();
+            chat.cancel_change();
         }
         chat.pending.extend(from.pending);
         if chat.editor.is_empty() {

@@ -1,4 +1,4 @@
-//! The mouse, if the user wants it: the wheel scrolls, and a click opens a conversation.
+//! Optional mouse support: the wheel scrolls, and a click opens a conversation.
 
 use super::layout::Layout;
 use super::model::Model;

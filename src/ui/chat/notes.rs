@@ -1,10 +1,10 @@
-//! Changes of a room in words. Those that follow each other share one line, such as "alice and 12
-//! others joined".
+//! Describes changes of a room. Consecutive changes share one line, such as "alice and 12 others
+//! joined".
 
 use crate::chat::name::EVERYBODY;
 use crate::chat::note::{Note, role_word};
 
-/// Parts shown of a line; of more, the newest ones.
+/// Maximum number of parts in a line. The newest ones are shown.
 const PARTS: usize = 6;
 
 /// What one or several people did, or what happened to them.
@@ -15,8 +15,8 @@ struct Part {
     after: &'static str,
 }
 
-/// The line for consecutive notes, each with the name of who made it. A note that this version does
-/// not know is `None`.
+/// The line for consecutive notes, each with its author's name. A note that this version does not
+/// know is `None`.
 #[must_use]
 pub(crate) fn line<'a>(notes: impl Iterator<Item = (String, Option<&'a Note>)>) -> String {
     let mut parts: Vec<Part> = Vec::new();
@@ -77,7 +77,7 @@ fn part(by: String, note: Option<&Note>) -> Part {
     }
 }
 
-/// Who was invited: a user, or all users of another cluster.
+/// Describes the target of an invitation or removal: a user, or all users of another cluster.
 fn guest(name: &str) -> String {
     match name.split_once('@') {
         Some((EVERYBODY, cluster)) => format!("everybody in {cluster}"),
@@ -89,12 +89,12 @@ fn setting_text(setting: &str, on: bool) -> String {
     let text = match (setting, on) {
         ("private", true) => "made the room private",
         ("private", false) => "made the room public",
-        ("moderated", true) => "lets only moderators write",
-        ("moderated", false) => "lets everybody write",
-        ("shared-history", true) => "shows new members what is written from now on",
-        ("shared-history", false) => "shows new members only what follows",
-        ("default", true) => "makes new users members at once",
-        ("default", false) => "no longer makes new users members",
+        ("moderated", true) => "allowed only moderators to write",
+        ("moderated", false) => "allowed everybody to write",
+        ("shared-history", true) => "let new members read the history from here on",
+        ("shared-history", false) => "hid earlier messages from new members",
+        ("default", true) => "made this a default room for new users",
+        ("default", false) => "stopped adding new users to this room",
         ("archived", true) => "archived the room",
         ("archived", false) => "reopened the room",
         (_, true) => return format!("turned {setting} on"),
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restless_room_has_a_short_line() {
+    fn many_changes_still_give_a_short_line() {
         let topics: Vec<_> =
             (0..20).map(|n| ("alice", Note::Topic(format!("topic {n}")))).collect();
         let text = said(&topics);

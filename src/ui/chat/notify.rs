@@ -1,6 +1,6 @@
-//! Tells the user of new messages in conversations that they do not see now: by a bell, the title
-//! of the terminal, and notifications. Everything that arrives together is one notification, such
-//! as the messages since the last login.
+//! Notifies the user of new messages in conversations that are not in view: by the bell, the
+//! terminal's title, or a desktop notification. Messages that arrive together, such as the backlog
+//! at login, share one notification.
 
 use super::clipboard;
 use super::display::Change;
@@ -12,14 +12,13 @@ use crate::ui::cells;
 
 /// Messages that arrive within this time share a notification, in milliseconds.
 const GATHER_MS: u64 = 500;
-/// Time between two notifications, in milliseconds.
+/// Minimum time between two notifications, in milliseconds.
 const PAUSE_MS: u64 = 3_000;
 /// Longest title and text of a notification, in cells.
 const LONGEST: (usize, usize) = (40, 160);
 /// The terminal's title, after the counts.
 const TITLE: &str = "rustchat";
 
-/// A notification method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NotifyMethod {
     Bell,
@@ -42,7 +41,6 @@ pub(crate) enum When {
     Never,
 }
 
-/// The notification settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notifications {
     pub via: Vec<NotifyMethod>,
@@ -63,7 +61,7 @@ impl NotifyMethod {
     /// Reads a list such as `bell,osc`.
     ///
     /// # Errors
-    /// One of them does not exist.
+    /// A method is unknown.
     pub(crate) fn list(text: &str) -> Result<Vec<Self>, String> {
         let words = text.split(',').map(str::trim).filter(|word| !word.is_empty());
         let way = |word: &str| match word {
@@ -78,27 +76,27 @@ impl NotifyMethod {
 }
 
 impl When {
-    /// Reads a word of the settings.
+    /// Parses the value of `notify.when`.
     ///
     /// # Errors
-    /// There is no such word.
+    /// The value is unknown.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         match text {
             "elsewhere" => Ok(Self::Elsewhere),
             "unfocused" => Ok(Self::Unfocused),
             "never" => Ok(Self::Never),
-            _ => Err(format!("{text:?} is none of elsewhere, unfocused and never")),
+            _ => Err(format!("{text:?} is unknown; choose elsewhere, unfocused or never")),
         }
     }
 }
 
 /// A notification. Its texts are printable.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct News {
+pub(crate) struct Notification {
     /// The conversation, or the program's name if there are several.
     pub title: String,
     pub text: String,
-    /// It is about several conversations.
+    /// The notification covers several conversations.
     pub is_summary: bool,
 }
 
@@ -114,7 +112,7 @@ pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
         model.title.clone_from(&title);
         changes.push(Change::Title(title));
     }
-    changes.extend(news(model).map(Change::Notify));
+    changes.extend(due_notification(model).map(Change::Notify));
     changes.into_iter().map(Effect::Display).collect()
 }
 
@@ -123,16 +121,15 @@ fn terminal_title(model: &Model) -> String {
     if !model.settings.notifications.via.contains(&NotifyMethod::Title) {
         return String::new();
     }
-    let told = model.chats.iter().filter(|chat| chat.alerts() > 0);
-    match (model.unread(), told.map(|chat| chat.mentions).sum::<u64>()) {
+    let notified = model.chats.iter().filter(|chat| chat.alerts() > 0);
+    match (model.unread(), notified.map(|chat| chat.mentions).sum::<u64>()) {
         (0, _) => TITLE.to_owned(),
         (unread, 0) => format!("({unread}) {TITLE}"),
         (unread, mentions) => format!("({unread} @{mentions}) {TITLE}"),
     }
 }
 
-/// The notification that is due.
-fn news(model: &mut Model) -> Option<News> {
+fn due_notification(model: &mut Model) -> Option<Notification> {
     let (now_ms, open, is_plain) = (model.now_ms, model.open, model.is_plain);
     let (is_present, when) = (model.watched(), model.settings.notifications.when);
     let is_seen = |chat: &Chat| match when {
@@ -145,39 +142,39 @@ fn news(model: &mut Model) -> Option<News> {
     };
     let mut is_due = false;
     for chat in &mut model.chats {
-        if chat.has_news() && !is_seen(chat) {
+        if chat.needs_notification() && !is_seen(chat) {
             is_due = true;
         } else {
-            chat.told = (chat.alerts(), chat.last_seq);
+            chat.notified = (chat.alerts(), chat.last_seq);
         }
     }
     if !is_due {
-        model.news_ms = None;
+        model.notify_pending_ms = None;
         return None;
     }
-    let since = *model.news_ms.get_or_insert(now_ms);
+    let since = *model.notify_pending_ms.get_or_insert(now_ms);
     let is_early = now_ms.saturating_sub(since) < GATHER_MS;
-    if is_early || now_ms.saturating_sub(model.told_ms) < PAUSE_MS {
+    if is_early || now_ms.saturating_sub(model.notified_ms) < PAUSE_MS {
         return None;
     }
-    let news = summary(model);
-    model.chats.iter_mut().for_each(|chat| chat.told = (chat.alerts(), chat.last_seq));
-    (model.news_ms, model.told_ms) = (None, now_ms);
-    Some(news)
+    let notification = summary(model);
+    model.chats.iter_mut().for_each(|chat| chat.notified = (chat.alerts(), chat.last_seq));
+    (model.notify_pending_ms, model.notified_ms) = (None, now_ms);
+    Some(notification)
 }
 
 impl Chat {
     /// Whether there are messages that the user was not notified of. A count may also rise without
     /// a new message, for example when a room is no longer muted.
-    fn has_news(&self) -> bool {
-        self.alerts() > self.told.0 && self.last_seq > self.told.1
+    fn needs_notification(&self) -> bool {
+        self.alerts() > self.notified.0 && self.last_seq > self.notified.1
     }
 
     /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
-        let mut all = self.messages.values().rev().filter(|message| message.is_news(me));
+        let mut all = self.messages.values().rev().filter(|message| message.can_be_unread(me));
         let (from, text) = all.find_map(|message| match &message.content {
             Content::Text(_) if only_mentions => None,
             Content::Text(_) | Content::Mention(_) => {
@@ -192,9 +189,9 @@ impl Chat {
 }
 
 /// Summarizes all messages that the user was not notified of.
-fn summary(model: &Model) -> News {
-    let fresh = model.chats.iter().filter(|chat| chat.has_news());
-    let fresh: Vec<_> = fresh.map(|chat| (chat, chat.alerts() - chat.told.0)).collect();
+fn summary(model: &Model) -> Notification {
+    let fresh = model.chats.iter().filter(|chat| chat.needs_notification());
+    let fresh: Vec<_> = fresh.map(|chat| (chat, chat.alerts() - chat.notified.0)).collect();
     let count = fresh.iter().map(|(_, count)| count).sum::<u64>();
     let messages =
         if count == 1 { "new message".to_owned() } else { format!("{count} new messages") };
@@ -214,7 +211,7 @@ fn summary(model: &Model) -> News {
         }
     };
     let (title, text) = (cells::clip(title, LONGEST.0), cells::clip(&text, LONGEST.1));
-    News { title, text, is_summary: fresh.len() > 1 }
+    Notification { title, text, is_summary: fresh.len() > 1 }
 }
 
 /// The available notification methods, detected from the environment.
@@ -222,7 +219,7 @@ fn summary(model: &Model) -> News {
 pub(crate) struct NotifyMethods {
     /// The terminal understands titles and notifications, or at least ignores them.
     is_modern: bool,
-    /// tmux passes on only what is wrapped for it.
+    /// The chat runs in tmux, which forwards only sequences in its passthrough wrapper.
     has_tmux: bool,
     /// The terminal expects OSC 777, not OSC 9.
     has_777: bool,
@@ -273,7 +270,7 @@ impl NotifyMethods {
 
     /// The terminal output for a notification.
     #[must_use]
-    pub(crate) fn text(self, via: &[NotifyMethod], news: &News) -> String {
+    pub(crate) fn text(self, via: &[NotifyMethod], notification: &Notification) -> String {
         let mut out = String::new();
         if via.contains(&NotifyMethod::Bell) {
             out.push('\x07');
@@ -281,10 +278,10 @@ impl NotifyMethods {
         if !via.contains(&NotifyMethod::Osc) || !self.is_modern || self.uses_desktop(via) {
             return out;
         }
-        let News { title, text, .. } = news;
+        let Notification { title, text, .. } = notification;
         let sequence = match self.has_777 {
             true => format!("\x1b]777;notify;{};{text}\x07", title.replace(';', ",")),
-            // Some terminals take a text that begins with a digit for another command.
+            // Some terminals read a text that begins with a digit as another OSC 9 command.
             false => format!("\x1b]9;{title}: {text}\x07"),
         };
         out.push_str(&match self.has_tmux {
@@ -299,14 +296,15 @@ impl NotifyMethods {
 mod tests {
     use super::*;
 
-    fn outlets(pairs: &[(&str, &str)]) -> NotifyMethods {
+    fn notify_methods(pairs: &[(&str, &str)]) -> NotifyMethods {
         let env = |key: &str| pairs.iter().find(|(k, _)| *k == key).map(|(_, v)| (*v).to_owned());
         NotifyMethods::of(env, true)
     }
 
     #[test]
     fn each_terminal_gets_the_bytes_that_it_understands() {
-        let news = News { title: "#a;b".into(), text: "bob: hi".into(), is_summary: false };
+        let notification =
+            Notification { title: "#a;b".into(), text: "bob: hi".into(), is_summary: false };
         let all = Notifications::default().via;
         let nine = "\x07\x1b]9;#a;b: bob: hi\x07";
         let seven = "\x07\x1b]777;notify;#a,b;bob: hi\x07";
@@ -326,17 +324,23 @@ mod tests {
             (&[("TERM", "linux")], "\x07", false),
             (&[("TERM", "dumb")], "\x07", false),
         ] {
-            let outlets = outlets(env);
+            let notify_methods = notify_methods(env);
             assert_eq!(
-                (outlets.text(&all, &news).as_str(), outlets.uses_desktop(&all)),
+                (
+                    notify_methods.text(&all, &notification).as_str(),
+                    notify_methods.uses_desktop(&all)
+                ),
                 (bytes, desktop),
                 "{env:?}"
             );
         }
-        let desktop = outlets(&[("TERM", "xterm-kitty"), ("DISPLAY", ":0")]);
+        let desktop = notify_methods(&[("TERM", "xterm-kitty"), ("DISPLAY", ":0")]);
         assert!(desktop.uses_desktop(&[NotifyMethod::Desktop]), "by choice");
-        assert_eq!(desktop.text(&[NotifyMethod::Desktop], &news), "");
-        assert_eq!(outlets(&[("TERM", "foot")]).text(&[NotifyMethod::Osc], &news), seven[1..]);
+        assert_eq!(desktop.text(&[NotifyMethod::Desktop], &notification), "");
+        assert_eq!(
+            notify_methods(&[("TERM", "foot")]).text(&[NotifyMethod::Osc], &notification),
+            seven[1..]
+        );
     }
 
     #[test]

@@ -21,7 +21,7 @@ pub(super) fn on_settings(
             effects.push(Effect::SetPresence(presence::settings(&model.memory)));
             model.use_settings(settings);
             if model.flash.is_none() {
-                model.show_info("The settings were read again");
+                model.show_info("Settings reloaded");
             }
         }
         Err(why) => model.show_error(why),

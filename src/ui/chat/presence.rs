@@ -9,7 +9,7 @@ use crate::client::{Presence, PresenceSettings};
 use crate::ui::theme::Role;
 use tokio::sync::watch;
 
-const USAGE: &str = "/presence on|off [me|others]: me is what others see, others what you see";
+const USAGE: &str = "/presence on|off [me|others]: me shares yours, others shows theirs";
 
 impl PresenceChoice {
     /// Applies the options that are set. The others keep the user's last choice on this machine.
@@ -25,7 +25,7 @@ pub(super) const fn settings(memory: &Memory) -> PresenceSettings {
     PresenceSettings { visible: !memory.hides_presence, others: !memory.ignores_presence }
 }
 
-/// Waits for news about who is online and who is writing.
+/// Waits for the next change of presence.
 pub(super) async fn next(news: &mut watch::Receiver<Presence>) -> Option<Msg> {
     news.changed().await.ok()?;
     Some(Msg::Presence(news.borrow_and_update().clone()))
@@ -93,7 +93,8 @@ pub(super) fn on_key(model: &Model, open: Option<ChatKey>, before: usize) -> Opt
     chat.id.map(Effect::Writing)
 }
 
-/// The mark behind a user's name; `None` if the screen does not know whether they are online.
+/// The presence mark after a user's name; `None` if the screen does not know whether they are
+/// online.
 #[must_use]
 pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> {
     if !model.presence.known || model.me == Some(user) {
@@ -103,7 +104,7 @@ pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> 
     Some(if is_online { ("●", Role::Good) } else { ("○", Role::Dim) })
 }
 
-/// The same in words.
+/// The user's presence as a word, for plain mode.
 #[must_use]
 pub(super) fn word(model: &Model, user: UserId) -> Option<&'static str> {
     let (_, role) = mark(model, user)?;
@@ -114,7 +115,7 @@ pub(super) fn word(model: &Model, user: UserId) -> Option<&'static str> {
 #[must_use]
 pub(super) fn online(model: &Model, chat: &Chat) -> Option<usize> {
     let room = chat.room.as_ref().filter(|room| room.info.role.is_present())?;
-    // Of a room in another cluster, only the members here are known.
+    // For a room of another cluster, only the local members are known.
     if !model.presence.known || chat.title.contains('@') {
         return None;
     }
@@ -140,6 +141,6 @@ pub(super) fn writing(model: &Model) -> Option<String> {
         [] => None,
         [name] => Some(format!("{name} is writing")),
         [one, other] => Some(format!("{one} and {other} are writing")),
-        all => Some(format!("{} are writing", all.len())),
+        all => Some(format!("{} people are writing", all.len())),
     }
 }

@@ -1,5 +1,5 @@
 //! Other programs that the chat screen starts: the browser, the clipboard of the desktop, and the
-//! user's editor. None gets a shell.
+//! user's editor. None is run through a shell.
 
 use crate::limits;
 use std::fs::{self, File, OpenOptions};
@@ -11,13 +11,13 @@ use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-/// A program that has not taken the text by then is not waited for.
-const CLIPBOARD: Duration = Duration::from_secs(2);
-/// Longest text that is taken over from an editor, in bytes.
-const EDITED: u64 = 8 * limits::BODY_BYTES as u64;
+/// Timeout for a clipboard program.
+const CLIPBOARD_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum size of a text that is read back from an editor, in bytes.
+const MAX_EDITED_BYTES: u64 = 8 * limits::BODY_BYTES as u64;
 /// The editor if the environment names none.
 const EDITOR: &str = "vi";
-/// Programs that copy their input, with the variable that says that their desktop is there.
+/// Clipboard programs: the variable that indicates their desktop, their name and their arguments.
 const COPIERS: [(&str, &str, &[&str]); 3] = [
     ("WAYLAND_DISPLAY", "wl-copy", &[]),
     ("DISPLAY", "xclip", &["-selection", "clipboard"]),
@@ -38,7 +38,7 @@ fn opener(env: impl Fn(&str) -> Option<String>) -> Option<&'static str> {
     has_desktop.then_some("xdg-open")
 }
 
-/// Opens a link in the browser. Returns what to say about it.
+/// Opens a link in the browser. Returns a status text, which may be empty.
 ///
 /// # Errors
 /// Says why it was not opened, and what to do instead.
@@ -48,7 +48,7 @@ pub(super) async fn open_link(link: String) -> Result<String, String> {
     };
     let mut command = Command::new(program);
     command.arg(&link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    // In a group of its own, keys of this terminal do not end the browser.
+    // A separate process group keeps Ctrl+C in this terminal from killing the browser.
     command.process_group(0);
     match command.status().await {
         Ok(status) if status.success() => Ok(String::new()),
@@ -77,7 +77,7 @@ pub(super) fn has_clipboard() -> bool {
 /// terminals copy it, too.
 pub(super) async fn copy(text: String) {
     for (program, arguments) in copiers() {
-        let copied = timeout(CLIPBOARD, copy_by(program, arguments, &text)).await;
+        let copied = timeout(CLIPBOARD_TIMEOUT, copy_by(program, arguments, &text)).await;
         if copied.is_ok_and(|result| result.is_ok()) {
             return;
         }
@@ -98,28 +98,28 @@ async fn copy_by(program: &str, arguments: &[&str], text: &str) -> io::Result<()
 /// Lets the user change a text in their editor, which uses the terminal meanwhile.
 ///
 /// # Errors
-/// Says why the text did not change, and where the changed one is if it cannot be taken over.
+/// Says why the text did not change, and where the edited file is if it cannot be read back.
 pub(super) async fn edit(text: String) -> Result<String, String> {
     let wanted = env("VISUAL").or_else(|| env("EDITOR")).unwrap_or_else(|| EDITOR.to_owned());
     edit_by(&wanted, &text).await
 }
 
 async fn edit_by(wanted: &str, text: &str) -> Result<String, String> {
-    let path = create(text).map_err(|why| format!("No file for the editor: {why}"))?;
+    let path = create(text).map_err(|why| format!("Cannot create a file for the editor: {why}"))?;
     let mut words = wanted.split_whitespace();
     let program = words.next().unwrap_or(EDITOR);
     let ended = Command::new(program).args(words).arg(&path).status().await;
     let result = match ended {
         Ok(status) if status.success() => match read(&path) {
             Ok(Some(text)) => Ok(text),
-            // The file stays: nothing else has the text.
+            // Keep the file, because it is the only copy of the text.
             Ok(None) => {
                 return Err(format!("The text is too long. It stays in {}", path.display()));
             }
             Err(why) => return Err(format!("{} cannot be read: {why}", path.display())),
         },
         Ok(status) => match status.code() {
-            Some(code) => Err(format!("The text is unchanged: {program} ended with {code}")),
+            Some(code) => Err(format!("The text is unchanged: {program} exited with code {code}")),
             // The editor was killed, not aborted by the user, so keep the saved text.
             None => {
                 let place = path.display();
@@ -159,8 +159,8 @@ fn create(text: &str) -> io::Result<PathBuf> {
 /// Reads the text of an editor; `None` if it is too long.
 fn read(path: &Path) -> io::Result<Option<String>> {
     let mut bytes = Vec::new();
-    File::open(path)?.take(EDITED + 1).read_to_end(&mut bytes)?;
-    let fits = bytes.len() as u64 <= EDITED;
+    File::open(path)?.take(MAX_EDITED_BYTES + 1).read_to_end(&mut bytes)?;
+    let fits = bytes.len() as u64 <= MAX_EDITED_BYTES;
     Ok(fits.then(|| String::from_utf8_lossy(&bytes).into_owned()))
 }
 
@@ -191,7 +191,7 @@ mod tests {
             assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         }
         assert_eq!(read(&path).unwrap().as_deref(), Some("text\n"));
-        fs::write(&path, vec![b'x'; EDITED as usize + 1]).unwrap();
+        fs::write(&path, vec![b'x'; MAX_EDITED_BYTES as usize + 1]).unwrap();
         assert_eq!(read(&path).unwrap(), None);
         fs::remove_file(&path).unwrap();
     }
@@ -205,7 +205,10 @@ mod tests {
             edit_by(&format!("sh {}", script.display()), "text").await
         };
         assert_eq!(edited("exit 0").await.as_deref(), Ok("saved"));
-        assert_eq!(edited("exit 1").await, Err("The text is unchanged: sh ended with 1".into()));
+        assert_eq!(
+            edited("exit 1").await,
+            Err("The text is unchanged: sh exited with code 1".into())
+        );
         let why = edited("kill -KILL $$").await.unwrap_err();
         let path = Path::new(why.rsplit(' ').next().unwrap());
         assert_eq!(fs::read_to_string(path).unwrap(), "saved", "{why}");

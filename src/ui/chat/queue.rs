@@ -1,5 +1,5 @@
-//! Own messages that no server has saved yet, from all conversations: what they say, when they were
-//! written, and how to change or withdraw them.
+//! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
+//! withdraws them.
 
 use super::list::{Entry, List, ListKind};
 use super::model::{Chat, ChatKey, Model, Pending};
@@ -11,10 +11,10 @@ use crate::ui::keymap::Action;
 /// A message that waited longer than this for the servers shows when it was written, in
 /// milliseconds.
 const WAITED_MS: u64 = 60_000;
-/// Committed own messages per conversation whose time of writing is known.
+/// Maximum number of committed own messages per conversation whose time of writing is kept.
 const WRITTEN: usize = 1_000;
 
-/// An own message that waits: where, and which.
+/// A queued own message: its conversation and its local ID.
 pub(crate) type Waiting = (ChatKey, LocalId);
 
 /// Lists the waiting messages. With `edit N` or `drop N`, changes or withdraws one of them.
@@ -25,12 +25,12 @@ pub(super) fn queue(
 ) -> Result<(), String> {
     let all = waiting(model);
     if all.is_empty() {
-        model.show_info("No message waits: the servers have everything that you wrote");
+        model.show_info("No queued messages: the servers have everything that you wrote");
         return Ok(());
     }
     if rest.is_empty() {
         let entries = all.iter().filter_map(|id| entry(model, *id)).collect();
-        let title = "your messages that wait".to_owned();
+        let title = "your queued messages".to_owned();
         let kind = ListKind::Waiting(all);
         model.list = Some(List { kind, title, entries: Some(entries), selected: 0 });
         return Ok(());
@@ -39,7 +39,8 @@ pub(super) fn queue(
     let (word, number) = rest.split_once(char::is_whitespace).ok_or(usage)?;
     let number: usize = number.trim().parse().map_err(|_| usage)?;
     let chosen = number.checked_sub(1).and_then(|at| all.get(at)).copied();
-    let chosen = chosen.ok_or_else(|| format!("No message {number}: {} wait", all.len()))?;
+    let chosen =
+        chosen.ok_or_else(|| format!("No message {number}: the queue has {}", all.len()))?;
     match word {
         "edit" => withdraw(model, chosen, true, effects),
         "drop" => withdraw(model, chosen, false, effects),
@@ -73,7 +74,7 @@ fn withdraw(model: &mut Model, (chat, id): Waiting, edits: bool, effects: &mut V
     effects.push(Effect::Withdraw { ids: vec![id], edit: edits.then_some(chat) });
 }
 
-/// In the order in which they were written.
+/// All queued messages, in the order in which they were written.
 fn waiting(model: &Model) -> Vec<Waiting> {
     let ids = |chat: &Chat| {
         let waits = chat.pending.iter().filter(|(_, pending)| !pending.accepted);
@@ -110,7 +111,7 @@ fn written(model: &Model, at_ms: u64) -> String {
 }
 
 impl Chat {
-    /// Remembers when an own message was written that is committed now.
+    /// Records the time of writing of an own message that was just committed.
     pub(super) fn note_written(&mut self, seq: u64, written_ms: u64) {
         self.written.insert(seq, written_ms);
         if self.written.len() > WRITTEN {
@@ -118,7 +119,7 @@ impl Chat {
         }
     }
 
-    /// When own message `seq` was written, if it waited for the servers since.
+    /// When own message `seq` was written, if it was queued for at least [`WAITED_MS`].
     #[must_use]
     pub(crate) fn waited_since(&self, seq: u64) -> Option<u64> {
         let (written_ms, message) = (*self.written.get(&seq)?, self.messages.get(&seq)?);

@@ -1,5 +1,5 @@
-//! Slash commands for rooms. Those that change a room wait for a server, because a room is the same
-//! for everybody in it.
+//! Slash commands for rooms. Those that change a room need a connection: unlike messages, they are
+//! not queued.
 
 use super::model::{Chat, Confirmation, Model, Scroll};
 use super::room_requests::{RoleChange, RoomOrder};
@@ -13,9 +13,9 @@ use crate::chat::write::{Notify, RoomRole};
 use crate::client::Recipient;
 use crate::wire::message::RoomInfo;
 
-type Done = Result<(), String>;
+type CommandResult = Result<(), String>;
 
-pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let closed = model.current().filter(|chat| !chat.is_joined()).map(|chat| chat.title.clone());
     let name = match (rest, closed) {
         ("", Some(name)) => name,
@@ -26,13 +26,13 @@ pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-pub(super) fn leave(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn leave(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (room, info, name) = here(model)?;
     let confirmation = Some((Confirmation::Leave, name.clone()));
     if info.private && info.role.is_present() && model.confirmation != confirmation {
         model.confirmation = confirmation;
         return Err(format!(
-            "{name} is private: only an invitation brings you back. Enter again leaves"
+            "{name} is private: rejoining needs an invitation. Enter again leaves"
         ));
     }
     model.confirmation = None;
@@ -40,12 +40,12 @@ pub(super) fn leave(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Do
     order(model, effects, room, "/leave", RoomOrder::own(action))
 }
 
-pub(super) fn list(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn list(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     list::open_rooms(model, rest.trim_start_matches('#'), effects);
     Ok(())
 }
 
-pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (name, rest) = words(rest);
     if name.is_empty() {
         return Err("/create #ROOM [private] [TOPIC]: the name is missing".to_owned());
@@ -68,13 +68,13 @@ pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
     Ok(())
 }
 
-pub(super) fn who(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn who(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (room, _, name) = here(model)?;
     list::open_members(model, room, &name, effects);
     Ok(())
 }
 
-pub(super) fn notify(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn notify(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     if model.current().is_some_and(|chat| chat.room.is_none()) {
         return attention::notify_direct(model, rest);
     }
@@ -85,10 +85,10 @@ pub(super) fn notify(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
         "none" => Notify::Nothing,
         _ => {
             let now = notify_text(info.notify);
-            return Err(format!("{name} counts {now} now. /notify all, mentions or none"));
+            return Err(format!("{name} notifies you of {now}. Use /notify all, mentions or none"));
         }
     };
-    let done = format!("{name} counts {} from now on", notify_text(choice));
+    let done = format!("{name} notifies you of {} from now on", notify_text(choice));
     let change = RoomOrder::Action { action: RoomAction::SetNotify(choice), done };
     order(model, effects, room, "/notify", change)
 }
@@ -96,13 +96,13 @@ pub(super) fn notify(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
 const fn notify_text(notify: Notify) -> &'static str {
     match notify {
         Notify::All => "every message",
-        Notify::Mentions => "only mentions of you",
+        Notify::Mentions => "mentions only",
         Notify::Nothing => "nothing",
     }
 }
 
 /// Without a text, puts the topic into the input, where it can be read in full and edited.
-pub(super) fn topic(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn topic(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (room, info, name) = here(model)?;
     if rest.is_empty() {
         if info.topic.is_empty() {
@@ -117,23 +117,23 @@ pub(super) fn topic(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) ->
     order(model, effects, room, "/topic", RoomOrder::own(action))
 }
 
-pub(super) fn invite(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn invite(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     set_role(model, effects, ("/invite", rest), RoleChange::Invite)
 }
 
-pub(super) fn kick(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn kick(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     set_role(model, effects, ("/kick", rest), RoleChange::Remove)
 }
 
-pub(super) fn ban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn ban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     set_role(model, effects, ("/ban", rest), RoleChange::Ban)
 }
 
-pub(super) fn unban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn unban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     set_role(model, effects, ("/unban", rest), RoleChange::Unban)
 }
 
-pub(super) fn role(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Done {
+pub(super) fn role(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (name, role) = words(rest);
     let role = role_of_word(role).filter(|role| role.is_present());
     let role = role.ok_or("/role NAME owner, moderator or member")?;
@@ -145,7 +145,7 @@ fn set_role(
     effects: &mut Vec<Effect>,
     (command, name): (&str, &str),
     change: RoleChange,
-) -> Done {
+) -> CommandResult {
     let (room, ..) = here(model)?;
     let name = name.trim_start_matches('@');
     if name.is_empty() {
@@ -163,7 +163,7 @@ fn order(
     room: ConversationId,
     command: &str,
     order: RoomOrder,
-) -> Done {
+) -> CommandResult {
     online(model)?;
     if let Some(chat) = model.current_mut() {
         // The result appears at the end of the timeline.
@@ -177,10 +177,12 @@ fn order(
 fn here(model: &Model) -> Result<(ConversationId, RoomInfo, String), String> {
     let room = |chat: &Chat| Some((chat.id?, chat.room.as_ref()?.info.clone(), chat.title.clone()));
     let found = model.current().and_then(room);
-    found.ok_or_else(|| "This works in a room. /join #ROOM opens one, /rooms lists them".to_owned())
+    found.ok_or_else(|| {
+        "This works only in a room. /join #ROOM opens one, /rooms lists them".to_owned()
+    })
 }
 
-fn online(model: &Model) -> Done {
+fn online(model: &Model) -> CommandResult {
     let offline = "No server answers now. Enter tries again";
     if model.ready() { Ok(()) } else { Err(offline.to_owned()) }
 }

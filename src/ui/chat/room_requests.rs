@@ -1,4 +1,4 @@
-//! Changes of a room that the user orders, and how the client carries them out.
+//! Carries out the changes of a room that the user requests.
 
 use crate::chat::command::RoomAction;
 use crate::chat::ids::{ConversationId, UserId};
@@ -6,13 +6,12 @@ use crate::chat::name::EVERYBODY;
 use crate::chat::write::RoomRole;
 use crate::client::Client;
 
-/// A change of a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RoomOrder {
     /// A change of settings, or of the user's own role.
     Action {
         action: RoomAction,
-        /// Said once it is done; empty if the timeline shows it.
+        /// Status text shown on success; empty if the timeline shows the change.
         done: String,
     },
     /// A change of somebody's role.
@@ -47,7 +46,7 @@ impl RoleChange {
     }
 }
 
-/// Carries out a change. Returns what to say about it, or why it failed.
+/// Carries out a change. Returns a status text, or why it failed.
 pub(super) async fn change_room(
     client: &Client,
     room: ConversationId,
@@ -64,8 +63,8 @@ pub(super) async fn change_room(
     Ok(done)
 }
 
-/// Finds the user to whom the change applies. To remove somebody who is banned would lift the ban,
-/// and to unban a member would remove them, so the present role is checked.
+/// Finds the user to whom the change applies. Removing a banned user would lift the ban, and
+/// unbanning a member would remove them, so the current role is checked.
 async fn find(
     client: &Client,
     room: ConversationId,
@@ -82,7 +81,9 @@ async fn find(
     let role = members.iter().find(|member| member.name == name).map(|m| (m.user, m.role));
     match (change, role) {
         (RoleChange::Unban, Some((user, RoomRole::Banned))) => Ok(user),
-        (RoleChange::Unban, _) => Err("not banned here. Moderators see in /who who is".to_owned()),
+        (RoleChange::Unban, _) => {
+            Err("not banned here. /who shows moderators who is banned".to_owned())
+        }
         (RoleChange::Remove, Some((user, role))) if role > RoomRole::None => Ok(user),
         (RoleChange::Set(_), Some((user, role))) if role.is_present() => Ok(user),
         _ => Err("not in this room. /who lists the members".to_owned()),

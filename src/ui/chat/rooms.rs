@@ -1,4 +1,4 @@
-//! Rooms on the chat screen: what the server tells of them, and how the user joins and leaves.
+//! Rooms on the chat screen: their state as reported by the server, joining and leaving.
 
 use super::edits::Change;
 use super::events::{find_user, notice, update_unread_line};
@@ -22,9 +22,9 @@ pub(crate) struct Room {
     pub info: RoomInfo,
     /// The server has counted notes and mentions up to this sequence number.
     pub counted_to: u64,
-    /// Notes and changes of messages above the user's read marker among those.
+    /// Notes and changes of messages between the user's read marker and `counted_to`.
     pub notes: u64,
-    /// Unread mentions among those.
+    /// Mentions in the same range.
     pub mentions: u64,
     /// A server has listed the room since the connection was last lost.
     listed: bool,
@@ -39,7 +39,7 @@ impl Room {
         Self { info, counted_to: last_seq, notes, mentions, listed: true, asked: false }
     }
 
-    /// Whether the members are told how far each of them has read.
+    /// Whether the room is small enough for members to see each other's read markers.
     #[must_use]
     pub(crate) fn shares_markers(&self) -> bool {
         usize::try_from(self.info.members).is_ok_and(|n| n <= limits::ROOM_SHARED_MARKERS)
@@ -49,8 +49,8 @@ impl Room {
         (self.counted_to, self.notes, self.mentions) = (0, 0, 0);
     }
 
-    /// Takes messages that were read up to `read` out of the counts.
-    pub(super) fn pass<'a>(
+    /// Subtracts the messages that were read, up to `read`, from the counts.
+    pub(super) fn subtract_read<'a>(
         &mut self,
         passed: impl Iterator<Item = (&'a u64, &'a Message)>,
         read: u64,
@@ -125,7 +125,7 @@ impl Chat {
     }
 }
 
-/// The user has read up to here, or may not see what was before.
+/// The user's read marker, raised to cover the messages that they may not see.
 fn read_to(info: &RoomInfo) -> u64 {
     info.read.max(info.visible_from.saturating_sub(1))
 }
@@ -186,7 +186,7 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
         } else if before == RoomRole::Invited {
             format!("the invitation to {name} has ended")
         } else {
-            format!("you are no longer in {name}; /join comes back")
+            format!("you are no longer in {name}; /join rejoins it")
         };
         notice(chat, now_ms, &text, false);
     }
@@ -195,7 +195,8 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
     }
 }
 
-/// A server lists all rooms of the user before it is ready. Others were left on another device.
+/// A server lists all rooms of the user before it is ready. The user has left any unlisted room on
+/// another device.
 pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
     let is_ready = matches!(connection, Connection::Ready { .. });
     let mut gone = Vec::new();
@@ -282,7 +283,7 @@ pub(super) fn why_closed(chat: &Chat) -> Option<String> {
     match room.role {
         RoomRole::Invited => Some(format!("You are only invited to {name}: /join accepts")),
         RoomRole::Banned => Some(format!("You are banned from {name}: ask one of its moderators")),
-        RoomRole::None => Some(format!("You are not in {name}: /join comes back")),
+        RoomRole::None => Some(format!("You are not in {name}: /join rejoins it")),
         RoomRole::Member if room.moderated && !room.archived => {
             Some(format!("Only moderators write in {name}: /who lists them"))
         }

@@ -21,7 +21,7 @@ const PLAIN_HITS: u32 = 20;
 /// What the program does for the search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SearchEffect {
-    /// Look for messages. Ends the search before it.
+    /// Start a search, and cancel the previous one.
     Start {
         /// Returned with the results.
         number: u32,
@@ -137,7 +137,7 @@ fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(),
     Ok(())
 }
 
-/// Handles a key while the search is open. Returns true if the key goes on, to the input or to
+/// Handles a key while the search is open. Returns true if the key is passed on to the input or to
 /// another action.
 pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec<Effect>) -> bool {
     let page = Layout::of(model).map_or(1, |layout| rows(layout.timeline.height));
@@ -185,7 +185,7 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
     false
 }
 
-/// Number of results on a timeline of this height: the last row tells the progress.
+/// Number of results on a timeline of this height: the last row shows the progress.
 #[must_use]
 pub(super) fn rows(height: u16) -> usize {
     usize::from(height).saturating_sub(1).max(1)
@@ -249,7 +249,7 @@ fn hit(run: &Run) -> Option<Hit> {
     })
 }
 
-/// Runs `/export FILE`: writes the open conversation. The end of the name chooses the format.
+/// Runs `/export FILE`: writes the open conversation. The file's extension selects the format.
 pub(super) fn export(
     model: &mut Model,
     file: &str,

@@ -1,4 +1,4 @@
-//! How the client carries out searches and exports.
+//! Runs searches and exports through the client.
 
 use super::search::SearchMsg;
 use super::update::Msg;
@@ -26,7 +26,7 @@ pub(super) async fn search(
     }
 }
 
-/// Writes a conversation to a new file. No shell replaces a `~` at the beginning.
+/// Writes a conversation to a new file. Expands a leading `~`, because no shell is involved.
 pub(super) async fn export(client: Client, order: ExportOrder, file: PathBuf) -> Msg {
     let home = file.strip_prefix("~").ok().zip(std::env::var_os("HOME"));
     let file = home.map_or_else(|| file.clone(), |(rest, home)| PathBuf::from(home).join(rest));

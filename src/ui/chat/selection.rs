@@ -20,7 +20,7 @@ const PAGE: usize = 10;
 pub(crate) enum At {
     /// By its sequence number.
     Committed(u64),
-    /// An own message without an outcome.
+    /// An own message that is queued or has failed.
     Unsent(LocalId),
 }
 
@@ -31,7 +31,8 @@ pub(crate) struct Selection {
     pub link: usize,
     /// The message's details, once the user has asked for them.
     pub details: Vec<String>,
-    /// It was found by a search, not selected by the user: characters are still text.
+    /// The message was selected by a search, not by the user, so typed characters still go to the
+    /// input.
     pub is_found: bool,
 }
 
@@ -56,7 +57,7 @@ pub(super) const KEYS: &[MessageKey] = &[
     key('r', "answer it with what you write next", reply),
     key('e', "edit it, if it is yours", edit),
     key('d', "delete it for everybody; asks for a second d", delete),
-    key('+', "react to it, such as by :thumbsup:; the same again: take it back", react),
+    key('+', "add or remove a reaction, such as :thumbsup:", react),
     key('i', "its ID, its place in the log, and which servers have it", inspect::ask),
     key('R', "send it again, if it failed", retry),
     key('x', "discard it, if it failed or still waits", discard),
@@ -265,7 +266,7 @@ fn copy_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let text = chat.text_at(at).unwrap_or_default().to_owned();
     let links = links::find(&text);
     let selection = chat.selection.as_mut().filter(|_| !links.is_empty());
-    let Some(selection) = selection else { return model.show_info("There is no link in it") };
+    let Some(selection) = selection else { return model.show_info("That message has no link") };
     let next = selection.link % links.len();
     selection.link = next + 1;
     let link = links.get(next).and_then(|link| text.get(link.clone())).unwrap_or_default();
@@ -283,7 +284,7 @@ fn open_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let link = links::find(text).get(number - 1).and_then(|link| text.get(link.clone()));
     match link.map(str::to_owned) {
         Some(link) => open(model, link, effects),
-        None => model.show_info("There is no link in it"),
+        None => model.show_info("That message has no link"),
     }
 }
 
@@ -316,7 +317,7 @@ fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let done = match at {
         At::Committed(_) => intent::delete(model, at, "d again deletes it", effects),
-        At::Unsent(_) => Err("It has to be sent first; x discards it".to_owned()),
+        At::Unsent(_) => Err("That message has not been sent yet; x discards it".to_owned()),
     };
     explain(model, done);
 }
@@ -340,14 +341,14 @@ fn retry(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     };
     match model.current().and_then(failed) {
         Some(id) => effects.push(Effect::Retry(vec![id])),
-        None => model.show_info("It has not failed"),
+        None => model.show_info("That message has not failed"),
     }
 }
 
 fn discard(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     match at {
         At::Unsent(id) => effects.push(Effect::Withdraw { ids: vec![id], edit: None }),
-        At::Committed(_) => model.show_info("It was sent already"),
+        At::Committed(_) => model.show_info("That message was already sent"),
     }
 }
 
@@ -381,7 +382,7 @@ pub(super) fn state(model: &Model, chat: &Chat, at: At) -> String {
             let pending = chat.pending.get(&id);
             return match pending.map(|p| (&p.refused, p.accepted, p.sent)) {
                 Some((Some(why), ..)) => format!("not sent: {why}"),
-                Some((None, true, _)) => "saved by most servers, its place follows".to_owned(),
+                Some((None, true, _)) => "saved here, waits for the room's cluster".to_owned(),
                 Some((None, false, true)) => "sent, not saved by most servers yet".to_owned(),
                 _ => "waits on this machine".to_owned(),
             };

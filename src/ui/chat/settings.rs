@@ -31,7 +31,8 @@ pub(crate) struct Settings {
     pub warnings: Vec<String>,
 }
 
-/// Whether others see that the user is online and writing, and whether the user sees it of them.
+/// Whether others see that the user is online and writing, and whether the user sees the presence
+/// of others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PresenceChoice {
     /// `None` keeps what `/presence` has chosen last.
@@ -73,7 +74,7 @@ impl Clock {
             strtime::format(format, &at.to_zoned(TimeZone::UTC))
         };
         let advice = "write \"24h\", \"12h\", or a format such as \"%H:%M\"";
-        // A morning in May and an evening in September.
+        // Sample a morning in May and an evening in September, because the width may vary.
         let examples = [example(1_778_050_800), example(1_790_809_199)];
         let widths = examples.into_iter().map(|text| text.map(|text| cells::width(&text)));
         match widths.collect::<Result<Vec<_>, _>>() {
@@ -102,7 +103,7 @@ impl Clock {
 }
 
 impl Model {
-    /// A time of the past in the user's time zone, from milliseconds of Unix time.
+    /// Converts milliseconds of Unix time to the user's time zone.
     #[must_use]
     pub(crate) fn local(&self, ms: u64) -> Zoned {
         let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());

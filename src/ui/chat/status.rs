@@ -13,13 +13,13 @@ const SEPARATOR: usize = 3;
 /// The connection's text is clipped to this width before other items are dropped.
 const REASON: usize = 36;
 /// A lost connection is shown after this time: most are replaced sooner.
-const BLINK_MS: u64 = 500;
+const GRACE_MS: u64 = 500;
 /// A different reason for the outage is shown once it has lasted this long.
 const STEADY_MS: u64 = 3_000;
 /// Without an answer for this long, all servers count as unreachable.
 const SILENCE_MS: u64 = 5_000;
-/// How long the cluster state is trusted that a server reported when it refused the login.
-const HEARD_MS: u64 = 15_000;
+/// How long a cluster state stays valid that a server reported while refusing the login.
+const CLUSTER_STATE_VALID_MS: u64 = 15_000;
 
 /// Why messages wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ pub(super) fn watch(model: &mut Model) {
     let time_limit = match (model.outage, seen) {
         (_, None) => 0,
         (None | Some(Outage::Looking), Some(Outage::NoMajority { .. })) => 0,
-        (None | Some(Outage::Looking), Some(_)) => BLINK_MS,
+        (None | Some(Outage::Looking), Some(_)) => GRACE_MS,
         (Some(_), Some(_)) => STEADY_MS,
     };
     if now.saturating_sub(since) >= time_limit {
@@ -67,7 +67,7 @@ fn outage(model: &Model) -> Option<Outage> {
     if model.ready() {
         return None;
     }
-    let heard = model.now_ms.saturating_sub(model.heard_ms) < HEARD_MS;
+    let heard = model.now_ms.saturating_sub(model.heard_ms) < CLUSTER_STATE_VALID_MS;
     match model.cluster.filter(|_| heard) {
         Some(state) if !quorum(state) => {
             Some(Outage::NoMajority { live: state.live, voters: state.voters })
@@ -101,7 +101,8 @@ pub(crate) fn connection(model: &Model) -> (String, Role) {
     }
 }
 
-/// The same words with and without a connection, because the user can do the same.
+/// The text is the same with and without a connection, because that makes no difference to the
+/// user.
 fn no_majority(live: u32, voters: u32) -> String {
     format!("No majority ({live} of {voters} servers up). New messages wait here")
 }
@@ -126,7 +127,7 @@ pub(crate) fn reason(why: &str) -> &str {
     why.split_once(" (os error ").map_or(why, |(words, _)| words)
 }
 
-/// The server that serves the user, and the leader.
+/// The text for a working connection: the user's server, and the leader.
 fn served(model: &Model) -> (String, Role) {
     let name = &model.name;
     let at = match (&model.via, model.node_id) {

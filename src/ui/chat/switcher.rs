@@ -1,4 +1,4 @@
-//! Finds a conversation by a part of its name. Without a name, those used last come first.
+//! Finds a conversation by a part of its name. Without a search, the most recently used come first.
 
 use super::keys;
 use super::list::{Entry, List, ListKind};
@@ -11,7 +11,6 @@ use crossterm::event::KeyEvent;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Opens the switcher.
 pub(super) fn open(model: &mut Model) {
     fill(model, String::new());
 }
@@ -52,7 +51,7 @@ fn choose(model: &mut Model, search: &str) {
         (None, Some(entry)) => model.chat_for(&Recipient::Named(entry.name)),
         (None, None) => {
             return model
-                .show_info(format!("Nobody is called {search}. /msg NAME writes to anybody"));
+                .show_info(format!("No match for {search}. /msg NAME starts a conversation"));
         }
     };
     keys::open(model, key);
@@ -101,8 +100,8 @@ fn entry(chat: &Chat) -> Entry {
     Entry { name: chat.title.clone(), detail, user: chat.peer }
 }
 
-/// How well a name fits: all letters of the search appear in it, in this order. Letters at the
-/// beginning of a word and next to each other count more. `None` if it does not fit.
+/// Fuzzy match score: all letters of the search must appear in the name, in this order. Letters at
+/// the beginning of a word and next to each other count more. `None` if the name does not match.
 fn fit(name: &str, search: &str) -> Option<u32> {
     let name: Vec<char> = name.trim_start_matches('#').to_lowercase().chars().collect();
     let mut points = 0;

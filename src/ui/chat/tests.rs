@@ -33,7 +33,7 @@ use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 
 /// Monday, 23 November 2026, 14:02:00 UTC.
-const NOON: u64 = 1_795_442_520_000;
+const START_MS: u64 = 1_795_442_520_000;
 const ALICE: u64 = 1;
 const BOB: u64 = 2;
 const NAMES: [&str; 5] = ["", "alice", "bob", "carol", "dave"];
@@ -58,7 +58,7 @@ struct Bench {
 impl Bench {
     /// A screen that has received no event yet.
     fn cold(columns: u16, rows: u16) -> Self {
-        let model = Model::new("alice".into(), TimeZone::UTC, (columns, rows), NOON);
+        let model = Model::new("alice".into(), TimeZone::UTC, (columns, rows), START_MS);
         let theme = Theme::choose(Some("dark"), |_| None).unwrap();
         Self { model, effects: Vec::new(), waiting: Vec::new(), theme }
     }
@@ -146,7 +146,7 @@ impl Bench {
         self.msg(Msg::Waiting(self.waiting.clone()));
         let (ids, conversation) = (vec![LocalId(number)], conversation(n));
         let first = run(n, ALICE, seq, &[]).id(0);
-        self.msg(Msg::Committed { ids, first, conversation, first_seq: seq, at_ms: NOON });
+        self.msg(Msg::Committed { ids, first, conversation, first_seq: seq, at_ms: START_MS });
     }
 
     fn mark(&mut self, n: u64, who: u64, delivered: u64, read: u64) {
@@ -254,7 +254,7 @@ fn run(n: u64, from: u64, first_seq: u64, texts: &[&str]) -> Run {
     Run {
         conversation: conversation(n),
         first_seq,
-        at_ms: NOON + first_seq * 1000,
+        at_ms: START_MS + first_seq * 1000,
         sender: user(from),
         sender_name: String::new(),
         origin: ClusterId([1; 16]),

@@ -1,4 +1,4 @@
-//! Commands for reading and copying messages, for those who type rather than press keys.
+//! Slash commands for reading and copying messages.
 
 use super::model::{Chat, Model};
 use super::update::Effect;
@@ -21,7 +21,7 @@ pub(super) fn copy(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-/// The link that a command means.
+/// The link that a command's argument selects.
 fn link(model: &Model, rest: &str) -> Result<String, String> {
     let number = number(rest)?;
     let link = model.current().and_then(|chat| links::nth_last(chat, number));
@@ -40,7 +40,7 @@ pub(super) fn open(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-/// Goes to a message by the place that its details name, such as `#ops/812`.
+/// Goes to a message by the reference that its details show, such as `#ops/812`.
 pub(super) fn go(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
     let (name, seq) = rest.rsplit_once('/').unwrap_or(("", rest));
     let seq: u64 = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
@@ -72,8 +72,8 @@ pub(super) fn editor(
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
     if rest.is_empty() {
-        // Without a screen, the draft had to make room for the command.
-        keys::put_back(model);
+        // In plain mode, the draft was set aside for the command.
+        keys::restore_draft(model);
     } else {
         model.editor_mut().0.set(rest);
     }
@@ -91,7 +91,7 @@ pub(super) fn raw(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(),
     let is_raw = reading.markdown || reading.folds;
     (reading.markdown, reading.folds) = (!is_raw, !is_raw);
     model.show_info(if is_raw {
-        "Messages are shown as written and as a whole"
+        "Messages are shown as written and in full"
     } else {
         "Markdown is applied, and long messages are folded"
     });

@@ -1,6 +1,6 @@
 //! Lays out the timeline of a conversation as rows of text, and scrolls it. A block is a message
-//! with the rows before it (a gap, the date, the unread line) and the notices after it. Notes that
-//! follow each other are one block. The tail is the block after the last message.
+//! with the rows before it (a gap, the date, the unread line) and the notices after it. Consecutive
+//! notes are one block. The tail is the block after the last message.
 
 use super::lines::{self, LineCache, MarkedLine, Reading};
 use super::model::{Chat, Content, Message, MessageState, Notice, Reach, Scroll};
@@ -27,7 +27,7 @@ const AFTER_TIME: usize = 4;
 const AFTER_NICK: usize = 2;
 /// Messages of the same minute show the time once.
 const MINUTE_MS: u64 = 60_000;
-/// Local days begin at a quarter of an hour.
+/// Time zone offsets are multiples of 15 minutes, so the date never changes within such a period.
 const QUARTER_MS: u64 = 900_000;
 /// A block of notes ends before each sequence number that is a multiple of this. This bounds the
 /// search for its first note.
@@ -39,7 +39,7 @@ pub(crate) enum Row {
     Start,
     /// The beginning of a day.
     Date(String),
-    /// Above the unread messages; their number.
+    /// The line above the unread messages, with their number.
     Unread(u64),
     /// Messages that are not loaded: first and last sequence number.
     Gap(u64, u64),
@@ -51,7 +51,7 @@ pub(crate) enum Row {
         /// The message mentions the user.
         mention: bool,
         selected: bool,
-        trail: Trail,
+        suffix: Suffix,
     },
     /// A line about changes of the room.
     Note {
@@ -65,7 +65,7 @@ pub(crate) enum Row {
 
 /// Added by the program to the last line of a message.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Trail {
+pub(crate) enum Suffix {
     #[default]
     Nothing,
     /// Why the message failed.
@@ -76,7 +76,7 @@ pub(crate) enum Trail {
     Folded(String),
 }
 
-impl Trail {
+impl Suffix {
     fn with(&self, text: String) -> Self {
         match self {
             Self::Nothing => Self::Nothing,
@@ -131,7 +131,7 @@ pub(crate) struct Frame<'a> {
     pub height: usize,
     pub reading: Reading,
     pub cache: &'a LineCache,
-    /// Shows texts as they were written and from the first column on, for the mouse.
+    /// Shows texts as written and without indentation, for selecting with the mouse.
     pub bare: bool,
 }
 
@@ -141,7 +141,7 @@ struct MessageView<'a> {
     /// The message that it answers.
     about: Option<MessageId>,
     text: &'a str,
-    trail: Trail,
+    suffix: Suffix,
 }
 
 /// The visible rows.
@@ -226,9 +226,9 @@ impl<'a> Frame<'a> {
                 };
                 let at = At::Committed(seq);
                 let text = chat.text_of(message).unwrap_or_default();
-                let trail = self.trail(chat, seq, message);
+                let suffix = self.suffix(chat, seq, message);
                 let about = message.about.filter(|_| !chat.is_deleted(message));
-                self.push_text(chat, &mut rows, head, &MessageView { at, about, text, trail });
+                self.push_text(chat, &mut rows, head, &MessageView { at, about, text, suffix });
                 rows.extend(self.details(chat, at));
             }
         }
@@ -267,7 +267,7 @@ impl<'a> Frame<'a> {
 
     /// The annotations after a message: edits and reactions, when it was written if it has waited,
     /// and how many members have the user's last message in a room.
-    fn trail(&self, chat: &Chat, seq: u64, message: &Message) -> Trail {
+    fn suffix(&self, chat: &Chat, seq: u64, message: &Message) -> Suffix {
         let written = chat.waited_since(seq).map(|ms| {
             let at = self.local(ms);
             format!("written {} {}", at.strftime("%a"), self.clock.text(&at).trim_start())
@@ -275,9 +275,9 @@ impl<'a> Frame<'a> {
         let is_last = chat.room.is_some() && seq == chat.last_own;
         let reach = if is_last { chat.reach(self.me, seq) } else { None };
         let reach = reach.filter(|reach| reach.others > 1).and_then(Reach::words);
-        let signs = chat.signs(message).into_iter();
-        let parts: Vec<_> = signs.chain(written).chain(reach).collect();
-        if parts.is_empty() { Trail::Nothing } else { Trail::Reach(parts.join(" · ")) }
+        let annotations = chat.annotations(message).into_iter();
+        let parts: Vec<_> = annotations.chain(written).chain(reach).collect();
+        if parts.is_empty() { Suffix::Nothing } else { Suffix::Reach(parts.join(" · ")) }
     }
 
     /// Whether two loaded messages are notes on the same line.
@@ -378,8 +378,8 @@ impl<'a> Frame<'a> {
                 nick: cells::right(self.name, self.nick_width(chat)),
                 mention: false,
             };
-            let trail = pending.refused.as_ref().map(|why| format!("▸ not sent: {why}"));
-            let trail = trail.map_or(Trail::Nothing, Trail::Failure);
+            let suffix = pending.refused.as_ref().map(|why| format!("▸ not sent: {why}"));
+            let suffix = suffix.map_or(Suffix::Nothing, Suffix::Failure);
             let at = At::Unsent(*id);
             // A change needs no quote, because its text describes it.
             let about = pending.about.filter(|_| !pending.is_change);
@@ -387,55 +387,55 @@ impl<'a> Frame<'a> {
                 chat,
                 &mut rows,
                 head,
-                &MessageView { at, about, text: &pending.text, trail },
+                &MessageView { at, about, text: &pending.text, suffix },
             );
             rows.extend(self.details(chat, at));
-            let here = chat.notices.iter().filter(|n| stands_below(chat, n) == Some(*id));
+            let here = chat.notices.iter().filter(|n| preceding_unsent(chat, n) == Some(*id));
             rows.extend(here.flat_map(|n| self.notice(&n.parts.join(" · "))));
         }
         Block { lead, rows }
     }
 
-    fn push_text(&self, chat: &Chat, rows: &mut Vec<Row>, head: Head, said: &MessageView<'_>) {
-        let MessageView { at, about, text, trail } = said;
+    fn push_text(&self, chat: &Chat, rows: &mut Vec<Row>, head: Head, view: &MessageView<'_>) {
+        let MessageView { at, about, text, suffix } = view;
         let room = self.width.saturating_sub(self.indent(chat)).max(1);
         let selected = chat.selected().is_some_and(|selection| selection.at == *at);
         let mention = head.mention;
         let mut head = Some(head);
-        let mut push = |text: MarkedLine, trail: Trail| {
-            rows.push(Row::Text { head: head.take(), text, mention, selected, trail });
+        let mut push = |text: MarkedLine, suffix: Suffix| {
+            rows.push(Row::Text { head: head.take(), text, mention, selected, suffix });
         };
         if self.bare {
-            push(MarkedLine::default(), Trail::Nothing);
+            push(MarkedLine::default(), Suffix::Nothing);
         }
         if let Some(quote) = self.quote(chat, *about, room) {
-            push(quote, Trail::Nothing);
+            push(quote, Suffix::Nothing);
         }
         let lines = self.cache.lines(text, room, self.reading);
         let is_whole = !self.reading.folds || chat.unfolded.contains(at);
         let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
         for line in lines.iter().take(shown) {
-            push(line.clone(), Trail::Nothing);
+            push(line.clone(), Suffix::Nothing);
         }
         if shown < lines.len() {
             push(
                 MarkedLine::default(),
-                Trail::Folded(format!("▸ {} more lines", lines.len() - shown)),
+                Suffix::Folded(format!("▸ {} more lines", lines.len() - shown)),
             );
         }
-        if *trail == Trail::Nothing {
+        if *suffix == Suffix::Nothing {
             return;
         }
-        if let Some(Row::Text { text, trail: slot, .. }) = rows.last_mut()
-            && *slot == Trail::Nothing
-            && text.width() + cells::width(trail.text()) + 2 <= room
+        if let Some(Row::Text { text, suffix: slot, .. }) = rows.last_mut()
+            && *slot == Suffix::Nothing
+            && text.width() + cells::width(suffix.text()) + 2 <= room
         {
-            trail.clone_into(slot);
+            suffix.clone_into(slot);
             return;
         }
-        for part in cells::wrap(trail.text(), room) {
-            let (text, trail) = (MarkedLine::default(), trail.with(part));
-            rows.push(Row::Text { head: None, text, mention, selected, trail });
+        for part in cells::wrap(suffix.text(), room) {
+            let (text, suffix) = (MarkedLine::default(), suffix.with(part));
+            rows.push(Row::Text { head: None, text, mention, selected, suffix });
         }
     }
 
@@ -449,7 +449,7 @@ impl<'a> Frame<'a> {
     /// The notices after the messages of this range, oldest first.
     fn notices(&self, chat: &Chat, after: Range<u64>) -> Vec<Row> {
         let here = chat.notices.iter().filter(|n| after.contains(&n.after));
-        let here = here.filter(|n| stands_below(chat, n).is_none());
+        let here = here.filter(|n| preceding_unsent(chat, n).is_none());
         here.flat_map(|n| self.notice(&n.parts.join(" · "))).collect()
     }
 
@@ -576,7 +576,7 @@ impl<'a> Frame<'a> {
         };
         let end = last + 1 + self.details(chat, at).len();
         let top = self.window(chat).top;
-        // Of a message that is higher than the window, the first lines are shown.
+        // If the message is taller than the window, its first lines are shown.
         let to = top.max(self.back(chat, (seq, end), self.height)).min((seq, first));
         if to == top { chat.scroll } else { self.anchor(chat, to) }
     }
@@ -608,11 +608,11 @@ impl<'a> Frame<'a> {
 pub(crate) struct Gap {
     pub first: u64,
     pub last: u64,
-    /// The reader comes from above: load the first messages, not the last.
+    /// The view approaches the gap from above: load its first messages, not its last.
     pub from_above: bool,
 }
 
 /// The unsent own message that the notice follows.
-fn stands_below(chat: &Chat, notice: &Notice) -> Option<LocalId> {
+fn preceding_unsent(chat: &Chat, notice: &Notice) -> Option<LocalId> {
     chat.pending.range(..=notice.below?).next_back().map(|(id, _)| *id)
 }

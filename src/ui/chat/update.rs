@@ -48,7 +48,7 @@ pub(crate) enum Msg {
     Client(ClientEvent),
     /// The client stopped.
     Ended,
-    /// All own messages without an outcome, and those that failed.
+    /// All own messages that are queued or have failed.
     Waiting(Vec<WaitingMessage>),
     /// Own messages were committed, with consecutive sequence numbers.
     Committed {
@@ -113,11 +113,11 @@ pub(crate) enum Msg {
     /// Who is online and who is writing now.
     Presence(Presence),
     /// Drafts cannot be saved, for this reason.
-    NotKept(String),
+    SaveFailed(String),
     /// The user's settings were read again.
     Settings(Box<Result<Settings, String>>),
     /// The status text of an effect, which may be empty, or why it failed.
-    Told(Result<String, String>),
+    EffectDone(Result<String, String>),
     /// The answer to [`Effect::Inspect`].
     Inspected {
         chat: ChatKey,
@@ -153,14 +153,12 @@ pub(crate) enum Effect {
         /// In lower case.
         name: String,
     },
-    /// Join a room.
     Join {
         /// Returned with the answer.
         chat: ChatKey,
         /// With the `#`.
         name: String,
     },
-    /// Create a room.
     Create {
         /// Returned with the answer.
         chat: ChatKey,
@@ -172,7 +170,7 @@ pub(crate) enum Effect {
     ChangeRoom {
         room: ConversationId,
         order: RoomOrder,
-        /// The command that orders it. Returned with the answer.
+        /// The command that requested the change. Returned with the answer.
         command: String,
     },
     /// List the rooms whose names contain `search`.
@@ -208,7 +206,7 @@ pub(crate) enum Effect {
     Writing(ConversationId),
     /// Save this for the next start.
     Remember(Memory),
-    /// Change the terminal outside of the cells.
+    /// Carry out a terminal operation other than drawing.
     Display(Change),
     /// Open this link in the browser.
     OpenLink(String),
@@ -279,11 +277,11 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
         Msg::Presence(presence) => model.presence = presence,
-        Msg::NotKept(why) => model.show_error(format!("Drafts cannot be kept on disk: {why}")),
+        Msg::SaveFailed(why) => model.show_error(format!("Drafts cannot be saved: {why}")),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
-        Msg::Told(Ok(done)) if done.is_empty() => {}
-        Msg::Told(Ok(done)) => model.show_info(done),
-        Msg::Told(Err(why)) => model.show_error(why),
+        Msg::EffectDone(Ok(done)) if done.is_empty() => {}
+        Msg::EffectDone(Ok(done)) => model.show_info(done),
+        Msg::EffectDone(Err(why)) => model.show_error(why),
         Msg::Inspected { chat, seq, saved } => inspect::on_answer(model, chat, seq, &saved),
         Msg::Composed(result) => composed(model, result),
     }
@@ -297,7 +295,7 @@ fn touch(model: &mut Model) {
     model.change();
 }
 
-/// Takes over the text from the user's editor.
+/// Puts the text from the user's editor into the input.
 fn composed(model: &mut Model, result: Result<String, String>) {
     model.is_composing = false;
     match result {
@@ -328,7 +326,7 @@ fn paste(model: &mut Model, text: &str) {
     }
 }
 
-/// Does what follows from any change: removes expired hints, follows the end of the timeline,
+/// Runs the housekeeping after updates: removes expired hints, follows the end of the timeline,
 /// requests pages, and reports what was read. Messages may arrive in floods, so this runs once per
 /// batch.
 pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
@@ -357,7 +355,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     let key = chat.key;
     let frame = Frame::new(model, layout.timeline);
     let bottom = chat.scroll == Scroll::Bottom || frame.window(chat).at_bottom;
-    let asks = ready && !chat.fetching && chat.fetch_after_ms <= now_ms && !chat.whole();
+    let asks = ready && !chat.fetching && chat.fetch_after_ms <= now_ms && !chat.is_fully_loaded();
     let gap = if asks { frame.gap(chat) } else { None };
     // Passing through a conversation does not count as reading it: the user must stay, or press a
     // key.
@@ -372,11 +370,11 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
         chat.scroll = Scroll::Bottom;
         let last = chat.last_seq;
         // Notes are never unread. Reporting each as read would cost a log entry per viewer.
-        let is_news = || chat.messages.range(chat.read + 1..).any(|(_, m)| !m.is_quiet());
+        let can_be_unread = || chat.messages.range(chat.read + 1..).any(|(_, m)| !m.is_quiet());
         if seen
             && chat.read < last
             && chat.messages.contains_key(&last)
-            && (chat.unread() > 0 || is_news())
+            && (chat.unread() > 0 || can_be_unread())
         {
             chat.set_read(me, last);
             effects.extend(chat.id.map(|conversation| Effect::Mark { conversation, read: last }));
@@ -400,9 +398,10 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
 /// Adds a run of messages to its conversation, and returns how many of them are new.
 pub(super) fn put_run(model: &mut Model, key: ChatKey, run: &Run) -> u64 {
     let (me, own, cluster) = (model.me, model.name.clone(), model.cluster_name.clone());
-    let is_writers = me.is_none_or(|me| me.cluster == run.sender.cluster);
-    let is_named =
-        |found: &Mentions| found.names_in(&cluster, is_writers).any(|name| name.as_str() == own);
+    let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster);
+    let is_named = |found: &Mentions| {
+        found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
+    };
     let Some(chat) = model.chat_mut(key) else { return 0 };
     if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
         chat.names.insert(run.sender, run.sender_name.clone());

@@ -166,7 +166,8 @@ impl Painter<'_> {
     fn start(&self, chat: &Chat) -> String {
         let notes = chat.peer.is_some() && chat.peer == self.model.me;
         let name = &chat.title;
-        // Joining hides only the messages before it.
+        // Joining hides only earlier messages. If later ones are missing too, retention removed
+        // them.
         let is_cut =
             chat.room.as_ref().is_some_and(|room| (1..chat.first()).contains(&room.info.since));
         if chat.is_joined() && (is_cut || chat.removed_upto > 0) {
@@ -276,7 +277,7 @@ impl Painter<'_> {
         {
             let me = self.model.me;
             let below = chat.messages.range(window.last.max(chat.read).saturating_add(1)..);
-            let new = below.filter(|(_, m)| m.is_news(me)).count();
+            let new = below.filter(|(_, m)| m.can_be_unread(me)).count();
             let (text, role) = match new {
                 0 => (" ↓ End ".to_owned(), Role::Dim),
                 n => (format!(" ↓ {n} new "), Role::Unread),

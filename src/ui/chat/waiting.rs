@@ -67,8 +67,8 @@ pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
     }
 }
 
-/// Drops messages that left the outbox without such an event. If committed, they arrive like any
-/// other message.
+/// Drops messages that left the outbox and whose outcome did not arrive in time. If committed, they
+/// arrive like any other message.
 pub(super) fn expire(model: &mut Model) {
     let now_ms = model.now_ms;
     let waits = |pending: &Pending| {
@@ -121,7 +121,7 @@ pub(super) fn not_sent(model: &mut Model, key: ChatKey, texts: &[String], why: &
 fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
     let text = intent::typed(text);
     match model.chat_mut(key) {
-        Some(chat) => chat.give_back(&text),
+        Some(chat) => chat.prepend_to_draft(&text),
         None => {
             let written = model.home.text().to_owned();
             model.home.set(&if written.is_empty() { text } else { format!("{text}\n{written}") });

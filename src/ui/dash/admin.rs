@@ -21,7 +21,7 @@ pub(crate) enum Action {
     Remove(u32),
 }
 
-/// Makes a change. Returns what was done, or why it failed, as text for the user.
+/// Carries out a change. Returns what was done, or why it failed, as text for the user.
 pub(crate) type Act =
     Arc<dyn Fn(Action) -> BoxFuture<'static, Result<String, String>> + Send + Sync>;
 
@@ -43,9 +43,11 @@ impl Action {
         match self {
             Self::Transfer(_) => format!("Hand leadership over to n{node_id}"),
             Self::Drain(_) => format!("Drain n{node_id}: no new clients, no leadership"),
-            Self::Undrain(_) => format!("Undrain n{node_id}: it takes clients and may lead again"),
+            Self::Undrain(_) => {
+                format!("Undrain n{node_id}: it accepts clients and may lead again")
+            }
             Self::Promote(_) => format!("Promote n{node_id} to a voter"),
-            Self::Remove(_) => format!("Remove n{node_id} from the cluster for good"),
+            Self::Remove(_) => format!("Remove n{node_id} from the cluster permanently"),
         }
     }
 }
@@ -65,12 +67,12 @@ impl Dialog {
 
     /// Whether the node's name was typed.
     #[must_use]
-    pub(crate) fn is_sure(&self) -> bool {
+    pub(crate) fn is_confirmed(&self) -> bool {
         self.typed == format!("n{}", self.action.node_id())
     }
 }
 
-/// The quorum now and after the change, one line each, and whether the line warns.
+/// The quorum now and after the change, one line each, and whether the line is a warning.
 #[must_use]
 pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, bool)> {
     let judgement = &state.judgement;

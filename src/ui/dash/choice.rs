@@ -134,13 +134,13 @@ impl ViewSettings {
     /// Indexes of the visible nodes, in display order.
     #[must_use]
     pub(crate) fn visible_nodes(&self, state: &ClusterView) -> Vec<usize> {
-        let mut places: Vec<usize> = (0..state.rows.len()).collect();
-        places.retain(|place| self.shows(state, *place));
-        let row = |place: &usize| state.rows.get(*place);
+        let mut indexes: Vec<usize> = (0..state.rows.len()).collect();
+        indexes.retain(|index| self.shows(state, *index));
+        let row = |index: &usize| state.rows.get(*index);
         match self.sort {
             Sort::NodeId => {}
-            Sort::Role => places.sort_by_key(|place| {
-                match row(place).and_then(NodeReport::fresh).map(|s| &s.role) {
+            Sort::Role => indexes.sort_by_key(|index| {
+                match row(index).and_then(NodeReport::fresh).map(|s| &s.role) {
                     Some(Code::Known(Role::Leader)) => 0,
                     Some(Code::Known(Role::Candidate)) => 1,
                     Some(Code::Known(Role::PreCandidate)) => 2,
@@ -148,16 +148,18 @@ impl ViewSettings {
                     None => 4,
                 }
             }),
-            Sort::Lag => places
-                .sort_by_key(|place| std::cmp::Reverse(state.judgement.lag(&state.rows, *place))),
-            Sort::Seen => places.sort_by_key(|place| std::cmp::Reverse(row(place).map(|r| r.seen))),
+            Sort::Lag => indexes
+                .sort_by_key(|index| std::cmp::Reverse(state.judgement.lag(&state.rows, *index))),
+            Sort::Seen => {
+                indexes.sort_by_key(|index| std::cmp::Reverse(row(index).map(|r| r.seen)))
+            }
         }
-        places
+        indexes
     }
 
-    fn shows(&self, state: &ClusterView, place: usize) -> bool {
-        let Some(row) = state.rows.get(place) else { return false };
-        let reasons = state.judgement.of_node.get(&place);
+    fn shows(&self, state: &ClusterView, index: usize) -> bool {
+        let Some(row) = state.rows.get(index) else { return false };
+        let reasons = state.judgement.of_node.get(&index);
         if self.faults && row.error.is_none() && reasons.is_none_or(|all| all.is_empty()) {
             return false;
         }
@@ -167,31 +169,31 @@ impl ViewSettings {
         let name = row.name();
         let mut words =
             [name.as_str(), row.addr.as_str(), role].into_iter().chain(codes).chain(cause);
-        words.any(|word| self.takes(word))
+        words.any(|word| self.matches_filter(word))
     }
 
     /// Whether the text passes the filter.
     #[must_use]
-    pub(crate) fn takes(&self, text: &str) -> bool {
+    pub(crate) fn matches_filter(&self, text: &str) -> bool {
         self.filter.is_empty() || text.to_lowercase().contains(&self.filter.to_lowercase())
     }
 
     /// Index of the marked node. Defaults to the first one if none was marked or it is gone.
     #[must_use]
     pub(crate) fn marked(&self, state: &ClusterView) -> Option<usize> {
-        let places = self.visible_nodes(state);
-        let addr = |place: &&usize| state.rows.get(**place).map(|row| &row.addr);
-        let chosen = places.iter().find(|place| addr(place) == self.marked.as_ref());
-        chosen.or_else(|| places.first()).copied()
+        let indexes = self.visible_nodes(state);
+        let addr = |index: &&usize| state.rows.get(**index).map(|row| &row.addr);
+        let chosen = indexes.iter().find(|index| addr(index) == self.marked.as_ref());
+        chosen.or_else(|| indexes.first()).copied()
     }
 
     /// Moves the mark by `by` nodes.
     pub(crate) fn mark(&mut self, state: &ClusterView, by: isize) {
-        let places = self.visible_nodes(state);
+        let indexes = self.visible_nodes(state);
         let Some(now) = self.marked(state) else { return };
-        let at = places.iter().position(|place| *place == now).unwrap_or(0);
-        let to = at.saturating_add_signed(by).min(places.len().saturating_sub(1));
-        let row = places.get(to).and_then(|place| state.rows.get(*place));
+        let at = indexes.iter().position(|index| *index == now).unwrap_or(0);
+        let to = at.saturating_add_signed(by).min(indexes.len().saturating_sub(1));
+        let row = indexes.get(to).and_then(|index| state.rows.get(*index));
         self.marked = row.map(|row| row.addr.clone());
     }
 }

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_are_short_and_tell_the_unit() {
+    fn figures_are_short_and_have_a_unit() {
         assert_eq!([0, 999, 88_412, 1_000_000].map(count), ["0", "999", "88,412", "1,000,000"]);
         assert_eq!([9999, 10_000, 12_000_000].map(short), ["9999", "10k", "12M"]);
         assert_eq!([40, 940, 1200, 125_000].map(age), ["0.0s", "0.9s", "1.2s", "2m"]);

@@ -36,7 +36,7 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     lines
 }
 
-/// The role that shows a verdict.
+/// The theme role that colours a verdict.
 const fn role(verdict: Verdict) -> Role {
     match verdict {
         Verdict::Healthy => Role::Good,
@@ -136,10 +136,10 @@ fn since(state: &ClusterView, node_id: u32, term: u64) -> Option<u64> {
 
 /// The last leader, its term, and why it stopped leading, if known.
 fn last(state: &ClusterView) -> Option<(u32, u64, String)> {
-    let told = state.rows.iter().filter_map(|r| r.fresh()?.elections.last_leader.as_ref());
-    let newest = told.max_by_key(|last| (last.term, last.lost_at_ms));
-    let told = newest.map(|last| (last.seat, last.term));
-    let (node_id, term) = state.led.max_by_term(told)?;
+    let reported = state.rows.iter().filter_map(|r| r.fresh()?.elections.last_leader.as_ref());
+    let newest = reported.max_by_key(|last| (last.term, last.lost_at_ms));
+    let reported = newest.map(|last| (last.seat, last.term));
+    let (node_id, term) = state.led.max_by_term(reported)?;
     let cause = newest.filter(|last| (last.seat, last.term) == (node_id, term));
     let cause = cause.map(|last| last.cause.to_string()).filter(|cause| !cause.is_empty());
     let error = || {
@@ -226,8 +226,8 @@ fn degraded(state: &ClusterView) -> String {
     if !gone.is_empty() {
         parts.push(format!("Missing: {gone}"));
     }
-    for (place, row) in state.rows.iter().enumerate().filter(|(_, row)| row.fresh().is_some()) {
-        let reasons = judgement.of_node.get(&place).into_iter().flatten();
+    for (index, row) in state.rows.iter().enumerate().filter(|(_, row)| row.fresh().is_some()) {
+        let reasons = judgement.of_node.get(&index).into_iter().flatten();
         let codes: Vec<_> = reasons.map(|reason| reason.code()).collect();
         if !codes.is_empty() {
             parts.push(format!("{} {}", row.name(), codes.join(" ")));
@@ -244,8 +244,8 @@ fn degraded(state: &ClusterView) -> String {
 /// Why no leader is elected, as far as known.
 fn why(state: &ClusterView) -> String {
     let mut all: Vec<String> = Vec::new();
-    for (place, row) in state.rows.iter().enumerate() {
-        let reasons = judgement_of(state, place);
+    for (index, row) in state.rows.iter().enumerate() {
+        let reasons = judgement_of(state, index);
         for reason in [Reason::SlowDisk, Reason::PartialPartition, Reason::StorageUnavailable] {
             if reasons.contains(&reason) {
                 all.push(format!("{} {}", row.name(), reason.code()));
@@ -256,6 +256,6 @@ fn why(state: &ClusterView) -> String {
     if all.is_empty() { "the events show no reason".to_owned() } else { all.join("; ") }
 }
 
-fn judgement_of(state: &ClusterView, place: usize) -> std::collections::BTreeSet<Reason> {
-    state.judgement.of_node.get(&place).cloned().unwrap_or_default()
+fn judgement_of(state: &ClusterView, index: usize) -> std::collections::BTreeSet<Reason> {
+    state.judgement.of_node.get(&index).cloned().unwrap_or_default()
 }

@@ -15,7 +15,7 @@ const SECONDS: usize = 7200;
 pub(crate) enum LeaderSpan {
     /// This node ID, in this term.
     By(u32, u64),
-    /// No leader, for at least a part of it.
+    /// There was no leader for at least a part of the period.
     Nobody,
 }
 
@@ -59,7 +59,7 @@ impl History {
     ) -> bool {
         let at = now_ms / 1000;
         let fresh = || rows.iter().filter_map(NodeReport::fresh);
-        let leader = judgement.leader.and_then(|place| rows.get(place)?.fresh());
+        let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
         let led = leader.map(|s| LeaderSpan::By(s.seat, s.term));
         let led = led.or_else(|| fresh().next().map(|_| LeaderSpan::Nobody));
         if let Some(last) = self.seconds.back_mut().filter(|last| last.at >= at) {
@@ -125,15 +125,16 @@ impl History {
         step: u64,
         columns: usize,
     ) -> Vec<Option<LeaderSpan>> {
-        let turns = turns(timeline);
+        let changes = leader_changes(timeline);
         let last = now_ms / 1000 / step;
         let begin = self.seconds.front().map_or(u64::MAX, |s| s.at);
-        // A short time without a leader is shown, unless it is the lesser part of a long column.
+        // In a short column, any time without a leader is shown; in a long one, only if it covers
+        // at least half.
         let counts = |nobody: u64| nobody > 0 && (step <= FINE || nobody * 2 >= step);
         let column = |back: u64| {
             let from = last.checked_sub(back)?.saturating_mul(step);
             if from + step <= begin {
-                return told(&turns, from * 1000, (from + step) * 1000, step <= FINE);
+                return leader_between(&changes, from * 1000, (from + step) * 1000, step <= FINE);
             }
             let first = self.seconds.partition_point(|s| s.at < from);
             let seen = self.seconds.iter().skip(first).take_while(|s| s.at < from + step);
@@ -148,8 +149,8 @@ impl History {
 }
 
 /// The changes of leader and their times, from the events.
-fn turns(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
-    let mut turns: Vec<(u64, LeaderSpan)> = Vec::new();
+fn leader_changes(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
+    let mut changes: Vec<(u64, LeaderSpan)> = Vec::new();
     for entry in timeline.entries() {
         let event = entry.event;
         let new = match (event.kind.known(), event.peer) {
@@ -157,25 +158,30 @@ fn turns(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
             (Some(EventKind::NewLeader), Some(peer)) => LeaderSpan::By(peer, event.term),
             (Some(EventKind::LostLeader), Some(peer)) => {
                 let leads = |led: &LeaderSpan| matches!(led, LeaderSpan::By(node_id, _) if *node_id == peer);
-                if turns.last().is_some_and(|(_, led)| !leads(led)) {
+                if changes.last().is_some_and(|(_, led)| !leads(led)) {
                     continue;
                 }
                 LeaderSpan::Nobody
             }
             _ => continue,
         };
-        if turns.last().is_none_or(|(_, led)| *led != new) {
-            turns.push((entry.at_ms, new));
+        if changes.last().is_none_or(|(_, led)| *led != new) {
+            changes.push((entry.at_ms, new));
         }
     }
-    turns
+    changes
 }
 
 /// The leader between two times. If `fine`, any moment without a leader counts.
-fn told(turns: &[(u64, LeaderSpan)], from_ms: u64, to_ms: u64, fine: bool) -> Option<LeaderSpan> {
-    let end = turns.partition_point(|(at, _)| *at < to_ms);
-    let begin = turns.partition_point(|(at, _)| *at <= from_ms).saturating_sub(1);
-    let within = turns.get(begin..end).unwrap_or_default();
+fn leader_between(
+    changes: &[(u64, LeaderSpan)],
+    from_ms: u64,
+    to_ms: u64,
+    fine: bool,
+) -> Option<LeaderSpan> {
+    let end = changes.partition_point(|(at, _)| *at < to_ms);
+    let begin = changes.partition_point(|(at, _)| *at <= from_ms).saturating_sub(1);
+    let within = changes.get(begin..end).unwrap_or_default();
     let nobody = || within.iter().find(|(_, led)| *led == LeaderSpan::Nobody);
     let shown = nobody().filter(|_| fine).or_else(|| within.last());
     shown.map(|(_, led)| *led)

@@ -55,7 +55,7 @@ pub(super) const KEYS: [(&[&str], &str, When); 24] = [
 
 /// Whether a key of [`KEYS`] is active now.
 #[must_use]
-pub(super) fn is_useful(model: &Model, when: When) -> bool {
+pub(super) fn is_active(model: &Model, when: When) -> bool {
     match when {
         When::Always => true,
         When::Replay => model.replay.is_some(),
@@ -87,7 +87,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent) -> Vec<Effect> {
         KeyCode::Char('S') => return vec![Effect::Save],
         KeyCode::Char(' ') if model.replay.is_some() => return vec![Effect::Play(Play::Toggle)],
         KeyCode::Left if model.replay.is_some() => return vec![Effect::Play(Play::Back)],
-        KeyCode::Right if model.replay.is_some() => return vec![Effect::Play(Play::On)],
+        KeyCode::Right if model.replay.is_some() => return vec![Effect::Play(Play::Forward)],
         KeyCode::Char(c @ ('T' | 'D' | 'M' | 'X')) => ask(model, c),
         KeyCode::Esc => close(model),
         code => {
@@ -134,8 +134,8 @@ fn choose(model: &mut Model, code: KeyCode) {
         KeyCode::Enter => choice.detail = !choice.detail,
         KeyCode::Tab | KeyCode::BackTab => choice.in_timeline = !choice.in_timeline,
         KeyCode::Char(digit @ '1'..='6') => {
-            let place = digit as usize - '1' as usize;
-            if let Some((view, _)) = View::ALL.get(place) {
+            let index = digit as usize - '1' as usize;
+            if let Some((view, _)) = View::ALL.get(index) {
                 (choice.view, choice.detail, choice.help) = (*view, false, false);
             }
         }
@@ -194,7 +194,7 @@ fn ask(model: &mut Model, key: char) {
         return;
     }
     let state = model.shown();
-    let row = model.choice.marked(state).and_then(|place| state.rows.get(place));
+    let row = model.choice.marked(state).and_then(|index| state.rows.get(index));
     let Some((row, node_id)) = row.and_then(|row| Some((row, row.seat?))) else {
         model.choice.notice = Some(("the ID of this server is unknown".into(), false));
         return;
@@ -230,7 +230,7 @@ fn answer(model: &mut Model, code: KeyCode) -> Vec<Effect> {
     let Some(dialog) = &mut model.choice.dialog else { return Vec::new() };
     match code {
         KeyCode::Esc => model.choice.dialog = None,
-        KeyCode::Enter if dialog.is_sure() => {
+        KeyCode::Enter if dialog.is_confirmed() => {
             let action = dialog.action;
             model.choice.dialog = None;
             model.choice.notice = Some((format!("{} …", action.title()), true));

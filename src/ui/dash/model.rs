@@ -9,10 +9,10 @@ use crate::wire::code::{EventKind, Role};
 use crate::wire::statement::{Event, Status};
 use std::collections::{BTreeMap, VecDeque};
 
-/// How long a role is shown that a node had only between two answers, in milliseconds.
-pub(crate) const PASSING_MS: u64 = 400;
+/// Display time of a transient role, which a node had only between two answers, in milliseconds.
+pub(crate) const TRANSIENT_ROLE_MS: u64 = 400;
 /// Maximum number of such roles that wait to be shown.
-const PASSING: usize = 6;
+const MAX_TRANSIENT_ROLES: usize = 6;
 /// Maximum number of nodes shown: enough for a cluster and stray servers next to it.
 const NODES: usize = 64;
 /// Time for the first answers, before anything is concluded, in milliseconds.
@@ -31,7 +31,7 @@ pub(crate) struct Node {
     /// Whether the address came from another node, not from the user.
     pub learned: bool,
     /// Roles that the node had between two answers, and until when each is shown.
-    pub passing: VecDeque<(Role, u64)>,
+    pub transient_roles: VecDeque<(Role, u64)>,
     /// The counters of an earlier answer.
     pub base: Option<RateBase>,
     /// CPU use, in thousandths of a processor.
@@ -57,12 +57,12 @@ impl Node {
 
     /// The role to show instead of the current one.
     #[must_use]
-    pub(crate) fn passes(&self, now_ms: u64) -> Option<Role> {
-        self.passing.iter().find(|(_, until)| *until > now_ms).map(|(role, _)| *role)
+    pub(crate) fn transient_role(&self, now_ms: u64) -> Option<Role> {
+        self.transient_roles.iter().find(|(_, until)| *until > now_ms).map(|(role, _)| *role)
     }
 
     /// Queues the roles that the node had since the last answer, according to its new events.
-    fn pass(&mut self, new: &[Event], now_ms: u64) {
+    fn queue_transient_roles(&mut self, new: &[Event], now_ms: u64) {
         let mut roles: Vec<Role> = Vec::new();
         for event in new {
             let role = match event.kind.known() {
@@ -83,9 +83,10 @@ impl Node {
             roles.pop();
         }
         for role in roles {
-            let from = self.passing.back().map_or(now_ms, |(_, until)| (*until).max(now_ms));
-            if self.passing.len() < PASSING {
-                self.passing.push_back((role, from + PASSING_MS));
+            let from =
+                self.transient_roles.back().map_or(now_ms, |(_, until)| (*until).max(now_ms));
+            if self.transient_roles.len() < MAX_TRANSIENT_ROLES {
+                self.transient_roles.push_back((role, from + TRANSIENT_ROLE_MS));
             }
         }
     }
@@ -176,7 +177,7 @@ impl ClusterView {
         let first = node.answered_ms == 0;
         (node.row, node.answered_ms) = (row, now_ms);
         if !first {
-            node.pass(&new, now_ms);
+            node.queue_transient_roles(&new, now_ms);
         }
         for peer in &status.peers {
             let room = self.heard.len() < NODES * NODES;
@@ -229,7 +230,7 @@ impl ClusterView {
         for node in &mut self.nodes {
             let age = now_ms.saturating_sub(node.answered_ms);
             node.row.seen = std::time::Duration::from_millis(age);
-            node.passing.retain(|(_, until)| *until > now_ms);
+            node.transient_roles.retain(|(_, until)| *until > now_ms);
         }
         self.rows = self.nodes.iter().map(|node| node.row.clone()).collect();
         self.judgement = judge(&self.rows);
@@ -277,9 +278,9 @@ impl ClusterView {
             return None;
         }
         // A node that has just started knows only a part of that time, and so does this dashboard.
-        let told = self.rows.iter().filter_map(|r| r.fresh()?.elections.leaderless_ms).min();
+        let reported = self.rows.iter().filter_map(|r| r.fresh()?.elections.leaderless_ms).min();
         let seen = (self.led_ms > 0).then(|| self.now_ms.saturating_sub(self.led_ms));
-        told.max(seen)
+        reported.max(seen)
     }
 
     /// How long ago node `who` last heard node `whom`, in milliseconds, if reported.

@@ -133,7 +133,9 @@ fn visible_events(model: &Model) -> Vec<event_text::EventLine> {
     };
     lines.retain(|line| {
         model.choice.filter.is_empty()
-            || model.choice.takes(&format!("n{} t{} {}", line.node_id, line.term, line.text))
+            || model
+                .choice
+                .matches_filter(&format!("n{} t{} {}", line.node_id, line.term, line.text))
     });
     lines
 }

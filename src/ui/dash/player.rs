@@ -6,9 +6,9 @@ use super::record::Round;
 use super::update::{Model, Play, Replay};
 
 /// Maximum number of saved states, which keep steps back short.
-const KEPT: usize = 32;
+const MAX_CHECKPOINTS: usize = 32;
 /// Rounds between two saved states, at first.
-const APART: usize = 64;
+const CHECKPOINT_INTERVAL: usize = 64;
 /// Longer pauses in the recording are shortened to this, in milliseconds.
 const PAUSE_MS: u64 = 3000;
 
@@ -18,15 +18,22 @@ pub(super) struct Player {
     at: usize,
     clock_ms: u64,
     paused: bool,
-    kept: Vec<(usize, ClusterView)>,
-    apart: usize,
+    checkpoints: Vec<(usize, ClusterView)>,
+    interval: usize,
 }
 
 impl Player {
     #[must_use]
     pub(super) fn new(rounds: Vec<Round>) -> Self {
         let clock_ms = rounds.first().map_or(0, |round| round.at_ms);
-        Self { rounds, at: 0, clock_ms, paused: false, kept: Vec::new(), apart: APART }
+        Self {
+            rounds,
+            at: 0,
+            clock_ms,
+            paused: false,
+            checkpoints: Vec::new(),
+            interval: CHECKPOINT_INTERVAL,
+        }
     }
 
     /// The dashboard before the first round.
@@ -72,7 +79,7 @@ impl Player {
     pub(super) fn play(&mut self, model: &mut Model, how: Play) {
         match how {
             Play::Toggle => self.paused = !self.paused && self.at < self.rounds.len(),
-            Play::On => {
+            Play::Forward => {
                 self.paused = true;
                 self.step(model);
             }
@@ -97,22 +104,22 @@ impl Player {
             model.state.answer(row.clone());
         }
         self.at += 1;
-        if self.at.is_multiple_of(self.apart)
-            && self.kept.last().is_none_or(|(at, _)| *at < self.at)
+        if self.at.is_multiple_of(self.interval)
+            && self.checkpoints.last().is_none_or(|(at, _)| *at < self.at)
         {
-            self.kept.push((self.at, model.state.clone()));
-            if self.kept.len() > KEPT {
-                self.apart *= 2;
-                let apart = self.apart;
-                self.kept.retain(|(at, _)| at.is_multiple_of(apart));
+            self.checkpoints.push((self.at, model.state.clone()));
+            if self.checkpoints.len() > MAX_CHECKPOINTS {
+                self.interval *= 2;
+                let interval = self.interval;
+                self.checkpoints.retain(|(at, _)| at.is_multiple_of(interval));
             }
         }
     }
 
     fn back_to(&mut self, model: &mut Model, target: usize) {
         let begin = self.rounds.first().map_or(0, |round| round.at_ms);
-        let kept = self.kept.iter().rev().find(|(at, _)| *at <= target).cloned();
-        (self.at, model.state) = kept.unwrap_or_else(|| (0, ClusterView::new(Vec::new(), begin)));
+        let found = self.checkpoints.iter().rev().find(|(at, _)| *at <= target).cloned();
+        (self.at, model.state) = found.unwrap_or_else(|| (0, ClusterView::new(Vec::new(), begin)));
         self.clock_ms = model.state.now_ms;
         while self.at < target {
             self.step(model);

@@ -12,7 +12,7 @@ use crate::limits;
 use crate::report::judge::Verdict;
 use crate::ui::input::Input;
 use crate::ui::keymap;
-use crate::ui::terminal::{Continued, Ending, Screen};
+use crate::ui::terminal::{Continued, ExitSignals, Screen};
 use crate::ui::theme::Theme;
 use anyhow::Context;
 use crossterm::event::Event;
@@ -24,8 +24,8 @@ use tokio::time::{Interval, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// How often the dashboard looks for nodes to ask. This is also the shortest interval between two
-/// requests.
+/// How often the dashboard checks which nodes are due for a request. This is also the shortest
+/// interval between two requests.
 const TICK: Duration = Duration::from_millis(100);
 /// Timeout of a request. Until then, the node is not asked again.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -47,11 +47,11 @@ pub(crate) struct Setup {
     pub replay: Option<Vec<Round>>,
 }
 
-/// Everything that runs next to the screen.
-struct Background {
+/// Carries out effects in background tasks, and records or replays answers.
+struct EffectRunner {
     tasks: TaskTracker,
     stop: CancellationToken,
-    said: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     security: Security,
     act: Option<Act>,
     record: Option<mpsc::Sender<String>>,
@@ -66,18 +66,18 @@ struct Background {
 /// The terminal cannot be used, or the theme is not known.
 pub(crate) async fn run(setup: Setup) -> anyhow::Result<Verdict> {
     let theme = Theme::choose(setup.theme.as_deref(), |key| std::env::var(key).ok())?;
-    let mut ending = Ending::listen().context("signals cannot be handled")?;
+    let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut continued = Continued::listen().context("signals cannot be handled")?;
     let mut screen = Screen::open().context("the terminal cannot be used")?;
     let mut input = Input::open().context("the terminal cannot be read")?;
-    let (said, mut heard) = mpsc::channel(limits::UI_WAITING);
+    let (sender, mut receiver) = mpsc::channel(limits::UI_WAITING);
     let player = setup.replay.map(Player::new);
     let mut model = match &player {
         Some(player) => player.model(),
         None => Model::new(setup.addresses, now_ms()),
     };
     (model.admin, model.recording) = (setup.act.is_some(), setup.record.is_some());
-    let mut beside = Background::new(said, setup.security, setup.act, setup.record, player);
+    let mut runner = EffectRunner::new(sender, setup.security, setup.act, setup.record, player);
     let mut tick = ticks();
     let ended = loop {
         match screen.draw(|frame| view::draw(&model, &theme, frame)) {
@@ -86,7 +86,7 @@ pub(crate) async fn run(setup: Setup) -> anyhow::Result<Verdict> {
             Err(why) => break Err(why),
         }
         let msg = tokio::select! {
-            () = ending.signal() => break Ok(()),
+            () = exit_signals.signal() => break Ok(()),
             () = continued.signal() => {
                 drop(screen.take_again());
                 None
@@ -105,23 +105,23 @@ pub(crate) async fn run(setup: Setup) -> anyhow::Result<Verdict> {
                 // After a resize, the next frame uses the new size.
                 _ => None,
             },
-            Some(msg) = heard.recv() => Some(msg),
+            Some(msg) = receiver.recv() => Some(msg),
             _ = tick.tick() => match screen.is_gone() {
                 true => break Ok(()),
-                false => beside.tick(&mut model),
+                false => runner.tick(&mut model),
             }
         };
         let Some(msg) = msg else { continue };
-        if beside.take(&mut model, msg) {
+        if runner.take(&mut model, msg) {
             break Ok(());
         }
     };
     input.close().await;
     drop(screen);
-    beside.write_down(&mut model);
+    runner.record_round(&mut model);
     // Nobody receives answers any more.
-    drop(heard);
-    beside.end().await;
+    drop(receiver);
+    runner.end().await;
     ended.map(|()| verdict(&model)).map_err(Into::into)
 }
 
@@ -131,9 +131,9 @@ fn ticks() -> Interval {
     tick
 }
 
-impl Background {
+impl EffectRunner {
     fn new(
-        said: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<Msg>,
         security: Security,
         act: Option<Act>,
         record: Option<File>,
@@ -142,17 +142,17 @@ impl Background {
         let tasks = TaskTracker::new();
         let record = record.map(|file| {
             let (lines, waiting) = mpsc::channel(WAITING_LINES);
-            let said = said.clone();
-            tasks.spawn_blocking(move || write(file, waiting, &said));
+            let sender = sender.clone();
+            tasks.spawn_blocking(move || write(file, waiting, &sender));
             lines
         });
         let stop = CancellationToken::new();
-        Self { tasks, stop, said, security, act, record, round: Round::default(), player }
+        Self { tasks, stop, sender, security, act, record, round: Round::default(), player }
     }
 
     /// On each tick, asks the nodes that are due, or continues the recording.
     fn tick(&mut self, model: &mut Model) -> Option<Msg> {
-        self.write_down(model);
+        self.record_round(model);
         match &mut self.player {
             None => Some(Msg::Poll(now_ms())),
             Some(player) => {
@@ -163,7 +163,7 @@ impl Background {
     }
 
     /// Records the answers since the last tick.
-    fn write_down(&mut self, model: &mut Model) {
+    fn record_round(&mut self, model: &mut Model) {
         let Some(lines) = &self.record else { return };
         if self.round.rows.is_empty() {
             return;
@@ -200,10 +200,10 @@ impl Background {
 
     /// Starts a task whose result comes back as a message. It is cancelled when the dashboard ends.
     fn spawn(&self, work: impl Future<Output = Msg> + Send + 'static) {
-        let (said, stop) = (self.said.clone(), self.stop.clone());
+        let (sender, stop) = (self.sender.clone(), self.stop.clone());
         self.tasks.spawn(async move {
             tokio::select! {
-                msg = work => drop(said.send(msg).await),
+                msg = work => drop(sender.send(msg).await),
                 () = stop.cancelled() => {}
             }
         });
@@ -252,12 +252,12 @@ impl Background {
 }
 
 /// Writes lines as they arrive. Stops at the first error.
-fn write(mut file: File, mut lines: mpsc::Receiver<String>, said: &mpsc::Sender<Msg>) {
+fn write(mut file: File, mut lines: mpsc::Receiver<String>, sender: &mpsc::Sender<Msg>) {
     while let Some(mut line) = lines.blocking_recv() {
         line.push('\n');
         if let Err(why) = file.write_all(line.as_bytes()) {
             let text = format!("the recording stopped: {why}");
-            drop(said.try_send(Msg::Notice(Err(text))));
+            drop(sender.try_send(Msg::Notice(Err(text))));
             return;
         }
     }

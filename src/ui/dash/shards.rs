@@ -33,7 +33,7 @@ pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<StyledLine> {
 #[must_use]
 pub(super) fn all(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let hint = match sharded(&state.rows) {
-        Some(_) => " SLOTS: held/wanted. COPIED: from other servers, since its start.",
+        Some(_) => " SLOTS: held/wanted. COPIED: from other servers, since the server started.",
         None => " No server reports a sharded history: each holds all of it.",
     };
     let hint = vec![StyledLine::new(), one(cells::clip(hint, width), Role::Dim)];

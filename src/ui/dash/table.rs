@@ -16,25 +16,25 @@ struct CellContext<'a> {
     state: &'a ClusterView,
     node: &'a Node,
     row: &'a NodeReport,
-    place: usize,
+    index: usize,
     status: &'a Status,
 }
 
 impl CellContext<'_> {
     fn has(&self, reason: Reason) -> bool {
-        self.state.judgement.of_node.get(&self.place).is_some_and(|all| all.contains(&reason))
+        self.state.judgement.of_node.get(&self.index).is_some_and(|all| all.contains(&reason))
     }
 }
 
 /// Formats a cell; `None` if the value is unknown.
 type Cell = fn(&CellContext<'_>) -> Option<String>;
 
-/// A column: its heading, its minimum width including the space before it, and its turn to be
-/// dropped. The highest `goes` is dropped first; 0 is never dropped.
+/// A column: its heading, its minimum width including the space before it, and when it is dropped
+/// for lack of space. The highest `drop_order` is dropped first; 0 is never dropped.
 struct Column {
     head: &'static str,
     width: usize,
-    goes: u8,
+    drop_order: u8,
     cell: Cell,
     /// Whether the value means nothing in an old answer.
     momentary: bool,
@@ -42,8 +42,8 @@ struct Column {
     alarm: Option<Reason>,
 }
 
-const fn column(head: &'static str, width: usize, goes: u8, cell: Cell) -> Column {
-    Column { head, width, goes, cell, momentary: false, alarm: None }
+const fn column(head: &'static str, width: usize, drop_order: u8, cell: Cell) -> Column {
+    Column { head, width, drop_order, cell, momentary: false, alarm: None }
 }
 
 impl Column {
@@ -69,7 +69,7 @@ const COLUMNS: [Column; 16] = [
     column("LAST", 8, 2, |n| Some(count(n.status.last_index))),
     column("COMMIT", 8, 8, |n| Some(count(n.status.commit))),
     column("APPLIED", 8, 9, |n| Some(count(n.status.applied))),
-    column("LAG", 5, 3, |n| Some(short(n.state.judgement.lag(&n.state.rows, n.place)?)))
+    column("LAG", 5, 3, |n| Some(short(n.state.judgement.lag(&n.state.rows, n.index)?)))
         .momentary(),
     column("REPL/s", 7, 12, |n| Some(short(n.node.rate?))).momentary(),
     column("HB", 6, 4, |n| Some(age(n.status.heartbeat_age_ms?))).momentary(),
@@ -123,9 +123,9 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
     }
     let room = width.saturating_sub(NODE + ROLE + least(width));
     while all.iter().map(|(_, width)| width).sum::<usize>() > room {
-        let first = all.iter().map(|(at, _)| column(*at).goes).max();
+        let first = all.iter().map(|(at, _)| column(*at).drop_order).max();
         let Some(first) = first else { break };
-        all.retain(|(at, _)| column(*at).goes != first);
+        all.retain(|(at, _)| column(*at).drop_order != first);
     }
     all
 }
@@ -135,8 +135,8 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
 pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let choice = &model.choice;
-    let places = choice.visible_nodes(state);
-    let shown: Vec<StyledLine> = places.iter().map(|place| cells_of(state, *place)).collect();
+    let indexes = choice.visible_nodes(state);
+    let shown: Vec<StyledLine> = indexes.iter().map(|index| cells_of(state, *index)).collect();
     let columns = columns(width, choice.wide, &shown);
     let mut head = format!(" {}{}", pad("NODE", NODE - 1), pad("ROLE", ROLE - 1));
     for (at, width) in &columns {
@@ -144,12 +144,12 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     }
     head += "  WHY";
     let mut lines = vec![vec![(head, Role::Dim)]];
-    let marked = choice.marked(state).filter(|_| places.len() > 1);
-    for (place, cells) in places.iter().zip(&shown) {
+    let marked = choice.marked(state).filter(|_| indexes.len() > 1);
+    for (index, cells) in indexes.iter().zip(&shown) {
         let used: usize = columns.iter().map(|(_, width)| width).sum();
         let room =
             if choice.wide { REASONS_WIDTH } else { width.saturating_sub(NODE + ROLE + used) };
-        lines.push(line(state, *place, cells, &columns, room, marked == Some(*place)));
+        lines.push(line(state, *index, cells, &columns, room, marked == Some(*index)));
     }
     if choice.wide {
         lines = lines.into_iter().map(|line| shift(line, choice.shift)).collect();
@@ -158,15 +158,15 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
 }
 
 /// The cells of a node. The last one is the age of its answer.
-fn cells_of(state: &ClusterView, place: usize) -> StyledLine {
-    let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
+fn cells_of(state: &ClusterView, index: usize) -> StyledLine {
+    let (Some(row), Some(node)) = (state.rows.get(index), state.nodes.get(index)) else {
         return StyledLine::new();
     };
     let stale = row.fresh().is_none();
     let role = if stale { Role::Stale } else { Role::Text };
     let value = |column: &Column| {
         let status = row.status.as_deref().filter(|_| !(stale && column.momentary))?;
-        let context = CellContext { state, node, row, place, status };
+        let context = CellContext { state, node, row, index, status };
         let value = (column.cell)(&context)?;
         let old = if stale { "~" } else { "" };
         Some(if column.alarm.is_some_and(|reason| context.has(reason)) {
@@ -185,13 +185,13 @@ fn cells_of(state: &ClusterView, place: usize) -> StyledLine {
 
 fn line(
     state: &ClusterView,
-    place: usize,
+    index: usize,
     cells: &[(String, Role)],
     columns: &[(usize, usize)],
     room: usize,
     marked: bool,
 ) -> StyledLine {
-    let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
+    let (Some(row), Some(node)) = (state.rows.get(index), state.nodes.get(index)) else {
         return StyledLine::new();
     };
     let name = row.seat.map_or_else(|| "?".to_owned(), |node_id| format!("n{node_id}"));
@@ -199,14 +199,14 @@ fn line(
     let style = if marked { Role::Selected } else { Role::Title };
     let mut out =
         vec![(format!("{mark}{}", pad(&name, NODE - 2)), style), (" ".to_owned(), Role::Text)];
-    let (label, role) = label(state, node, row, place);
+    let (label, role) = label(state, node, row, index);
     out.push((pad(&label, ROLE), role));
     for (at, width) in columns {
         if let Some((text, role)) = cells.get(*at) {
             out.push((cells::right(text, *width), *role));
         }
     }
-    let (parts, role) = why(state, row, place);
+    let (parts, role) = why(state, row, index);
     out.push((format!("  {}", fit(&parts, room.saturating_sub(2))), role));
     out
 }
@@ -225,7 +225,7 @@ fn fit(parts: &[String], room: usize) -> String {
 }
 
 /// The role of a node, as the table shows it.
-fn label(state: &ClusterView, node: &Node, row: &NodeReport, place: usize) -> (String, Role) {
+fn label(state: &ClusterView, node: &Node, row: &NodeReport, index: usize) -> (String, Role) {
     let Some(status) = row.fresh() else {
         return match (node.is_new(), &row.error) {
             (true, _) => ("asking".into(), Role::Dim),
@@ -233,11 +233,11 @@ fn label(state: &ClusterView, node: &Node, row: &NodeReport, place: usize) -> (S
             (false, None) => ("NO ANSWER".into(), Role::Error),
         };
     };
-    let passed = node.passes(state.now_ms);
+    let passed = node.transient_role(state.now_ms);
     let role = passed.or_else(|| status.role.known());
     let word = role.map_or_else(|| status.role.to_string(), |role| role.code().to_owned());
     match role {
-        Some(code::Role::Leader) if passed.is_none() && state.judgement.leader != Some(place) => {
+        Some(code::Role::Leader) if passed.is_none() && state.judgement.leader != Some(index) => {
             // If two nodes lead in the same term, neither is stale.
             let same = |r: &NodeReport| {
                 r.fresh().is_some_and(|s| s.role == code::Role::Leader && s.term == status.term)
@@ -257,8 +257,8 @@ fn label(state: &ClusterView, node: &Node, row: &NodeReport, place: usize) -> (S
     }
 }
 
-/// The problems of a node, most telling first.
-fn why(state: &ClusterView, row: &NodeReport, place: usize) -> (Vec<String>, Role) {
+/// The problems of a node, most informative first.
+fn why(state: &ClusterView, row: &NodeReport, index: usize) -> (Vec<String>, Role) {
     let Some(status) = row.fresh() else {
         let Some((cause, _)) = &row.error else { return (Vec::new(), Role::Dim) };
         let heard = row.seat.and_then(|node_id| state.heard_by(node_id));
@@ -270,7 +270,7 @@ fn why(state: &ClusterView, row: &NodeReport, place: usize) -> (Vec<String>, Rol
             None => (vec![cause.code().to_owned()], Role::Error),
         };
     };
-    let reasons = state.judgement.of_node.get(&place);
+    let reasons = state.judgement.of_node.get(&index);
     let mut reasons: Vec<Reason> = reasons.into_iter().flatten().copied().collect();
     // A missing leader concerns all nodes, so it comes last.
     reasons.sort_by_key(|reason| (*reason == Reason::NoLeader, *reason));

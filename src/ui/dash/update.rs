@@ -10,7 +10,7 @@ use crossterm::event::KeyEvent;
 
 /// Interval between two requests to a node, in milliseconds.
 const POLL_MS: u64 = 500;
-/// The same while the leader is missing or in doubt: an election takes only milliseconds.
+/// The interval while the leader is missing or in doubt: an election takes only milliseconds.
 const FAST_MS: u64 = 100;
 
 /// Input of [`update`].
@@ -18,7 +18,7 @@ const FAST_MS: u64 = 100;
 pub(crate) enum Msg {
     /// The current Unix time in milliseconds.
     Now(u64),
-    /// The same, and nodes that are due should be asked.
+    /// Like `Now`, and also asks the nodes that are due.
     Poll(u64),
     /// A node's answer, or why there is none.
     Answer(Box<NodeReport>),
@@ -49,7 +49,7 @@ pub(crate) enum Play {
     /// One round back.
     Back,
     /// One round forward.
-    On,
+    Forward,
 }
 
 /// Progress of the player.
@@ -123,10 +123,10 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
 /// Asks nodes that have no request in progress: those that are due, or with `new` only those that
 /// were never asked.
 fn questions(state: &mut ClusterView, new: bool) -> Vec<Effect> {
-    let passing = state.nodes.iter().any(|node| !node.passing.is_empty());
+    let is_changing = state.nodes.iter().any(|node| !node.transient_roles.is_empty());
     // A node that others have just lost may be dead, which its old answer does not show.
     let unsure = state.judgement.reasons.contains(&Reason::PartialPartition);
-    let quick = state.judgement.leader.is_none() || passing || unsure;
+    let quick = state.judgement.leader.is_none() || is_changing || unsure;
     let pause = if quick { FAST_MS } else { POLL_MS };
     let now_ms = state.now_ms;
     let mut asks = Vec::new();

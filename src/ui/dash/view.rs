@@ -2,7 +2,7 @@
 
 use super::choice::View;
 use super::figures::{StyledLine, one};
-use super::keys::{KEYS, When, is_useful};
+use super::keys::{KEYS, When, is_active};
 use super::update::Model;
 use super::{admin, head, links, panes, shards, table, views};
 use crate::ui::theme::{Role, Theme};
@@ -43,7 +43,7 @@ pub(crate) fn plain(model: &Model, width: usize) -> String {
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
     lines.push(StyledLine::new());
-    // A single observation has no curves.
+    // Curves need more than one sample.
     if model.shown().history.seconds.len() > 1 {
         lines.extend(panes::curves(model.shown(), width));
     }
@@ -100,9 +100,9 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
         return scrolled(model, lines, room);
     }
     if model.choice.detail {
-        let place = model.choice.marked(state);
+        let index = model.choice.marked(state);
         lines.push(StyledLine::new());
-        lines.extend(place.map_or_else(Vec::new, |place| views::detail(state, place)));
+        lines.extend(index.map_or_else(Vec::new, |index| views::detail(state, index)));
         return lines;
     }
     let panels = [
@@ -143,9 +143,9 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
 /// The heading, and the nodes around the marked one.
 fn scrolled(model: &Model, mut lines: Vec<StyledLine>, room: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let places = model.choice.visible_nodes(state);
+    let indexes = model.choice.visible_nodes(state);
     let marked = model.choice.marked(state);
-    let at = places.iter().position(|place| Some(*place) == marked).unwrap_or(0);
+    let at = indexes.iter().position(|index| Some(*index) == marked).unwrap_or(0);
     let shown = room.saturating_sub(1);
     let first = (at + 1).saturating_sub(shown);
     lines.drain(1..=first.min(lines.len() - 1)).for_each(drop);
@@ -155,7 +155,7 @@ fn scrolled(model: &Model, mut lines: Vec<StyledLine>, room: usize) -> Vec<Style
 fn help(model: &Model) -> Vec<StyledLine> {
     let mut lines = vec![one(" KEYS  (? or Esc closes)", Role::Title)];
     for (keys, what, when) in KEYS {
-        if is_useful(model, when) {
+        if is_active(model, when) {
             let keys = super::figures::pad(&keys.join(" "), 8);
             lines.push(vec![(format!(" {keys}"), Role::Title), (what.to_owned(), Role::Text)]);
         }
@@ -205,7 +205,7 @@ fn foot(model: &Model, width: usize) -> StyledLine {
         chosen += " wide: h l scroll";
     }
     let replay = if model.replay.is_some() { "  Space ← → play" } else { "" };
-    let last = if is_useful(model, When::Sharded) { 6 } else { 5 };
+    let last = if is_active(model, When::Sharded) { 6 } else { 5 };
     let keys = format!(
         "  q quit  ? help  Enter detail  Tab pane  1-{last} views  / filter  f freeze{replay}"
     );

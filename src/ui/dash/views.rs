@@ -24,10 +24,7 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
         head += &cells::right(&format!("n{node_id}"), CELL);
     }
     let mut lines = vec![
-        one(
-            " CONNECTIONS  row receives from column: round trip, or X and how long silent",
-            Role::Dim,
-        ),
+        one(" CONNECTIONS  row receives from column: round trip, or X and time silent", Role::Dim),
         one(head, Role::Dim),
     ];
     for from in &node_ids {
@@ -153,8 +150,8 @@ fn figures(name: &str, sessions: u64, accepted: u64, delivered: u64) -> StyledLi
 
 /// Everything that is known of one node.
 #[must_use]
-pub(super) fn detail(state: &ClusterView, place: usize) -> Vec<StyledLine> {
-    let (Some(row), Some(node)) = (state.rows.get(place), state.nodes.get(place)) else {
+pub(super) fn detail(state: &ClusterView, index: usize) -> Vec<StyledLine> {
+    let (Some(row), Some(node)) = (state.rows.get(index), state.nodes.get(index)) else {
         return vec![one(" no server is selected", Role::Dim)];
     };
     let mut lines = vec![one(format!(" DETAILS OF {}  (Esc closes)", row.name()), Role::Title)];
@@ -176,7 +173,7 @@ pub(super) fn detail(state: &ClusterView, place: usize) -> Vec<StyledLine> {
             pair(label, text, role);
         }
     }
-    for reason in state.judgement.of_node.get(&place).into_iter().flatten() {
+    for reason in state.judgement.of_node.get(&index).into_iter().flatten() {
         pair(reason.code(), reason.advice().to_owned(), Role::Warning);
     }
     if let Some(s) = row.status.as_deref() {

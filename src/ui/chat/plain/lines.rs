@@ -9,12 +9,12 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-/// How often the thread looks whether it should end.
+/// How often the thread checks whether it should stop.
 const POLL_INTERVAL: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
-/// How long to wait for it to end.
-const CLOSE: Duration = Duration::from_millis(500);
+/// How long to wait for the thread to stop.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// Lines that arrive within this time are a paste: nobody types that fast.
-const TOGETHER: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
+const PASTE_GAP: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::ui::chat) enum Typed {
@@ -33,7 +33,7 @@ impl Lines {
     /// Starts reading.
     ///
     /// # Errors
-    /// The system refuses a thread.
+    /// The thread cannot be spawned.
     pub(super) fn open() -> io::Result<Self> {
         let (sender, lines) = mpsc::channel(limits::UI_WAITING);
         let stop = CancellationToken::new();
@@ -52,13 +52,13 @@ impl Lines {
     pub(super) async fn pause(&mut self) {
         self.stop.cancel();
         let ended = async { while self.lines.recv().await.is_some() {} };
-        drop(tokio::time::timeout(CLOSE, ended).await);
+        drop(tokio::time::timeout(CLOSE_TIMEOUT, ended).await);
     }
 
     /// Reads again if it was paused.
     ///
     /// # Errors
-    /// The system refuses a thread.
+    /// The thread cannot be spawned.
     pub(super) fn resume(&mut self) -> io::Result<()> {
         if self.stop.is_cancelled() {
             *self = Self::open()?;
@@ -75,15 +75,15 @@ impl Drop for Lines {
 
 fn read(sender: &mpsc::Sender<Typed>, stop: &CancellationToken) {
     while !stop.is_cancelled() {
-        // Once the chat has ended, the next line may be the answer to a question.
+        // Do not read after a stop: the next line may be meant for a prompt that follows the chat.
         if !is_ready(&POLL_INTERVAL) || stop.is_cancelled() {
             continue;
         }
         let Some(mut text) = line() else { return };
         let mut count = 1;
-        // All of it is read, because a rest would count as typed. The chat refuses one that is too
-        // long.
-        while !stop.is_cancelled() && is_ready(&TOGETHER) {
+        // Read the whole paste, because any remainder would count as typed. The chat rejects a
+        // paste that is too long.
+        while !stop.is_cancelled() && is_ready(&PASTE_GAP) {
             let Some(next) = line() else { break };
             if text.len() <= PASTE_BYTES {
                 text.push_str(&next);

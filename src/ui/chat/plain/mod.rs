@@ -4,18 +4,18 @@
 pub(super) mod lines;
 pub(super) mod printer;
 
-use super::display::{Change, Surface, copy, outlets, read_again, show_on_desktop};
+use super::display::{Change, Surface, copy, notify_methods, reload_settings, show_on_desktop};
 use super::effect_runner::EffectRunner;
 use super::memory::MemoryFile;
 use super::model::Model;
-use super::notify::{News, NotifyMethod, NotifyMethods};
+use super::notify::{Notification, NotifyMethod, NotifyMethods};
 use super::settings::Reload;
 use super::update::Msg;
-use super::{Next, TICK, client_messages, presence, react};
+use super::{LoopStep, TICK, client_messages, handle_batch, presence};
 use crate::chat::text::printable;
 use crate::client::{Client, ClientError, ClientEvent};
 use crate::clock::now_ms;
-use crate::ui::terminal::Ending;
+use crate::ui::terminal::ExitSignals;
 use anyhow::Context;
 use lines::Lines;
 use printer::Printer;
@@ -30,7 +30,7 @@ struct PlainOutput {
     lines: Vec<String>,
     /// Control sequences to write before the lines: a bell, or a text to copy.
     commands: String,
-    outlets: NotifyMethods,
+    notify_methods: NotifyMethods,
     reload: Option<Reload>,
 }
 
@@ -44,14 +44,14 @@ pub(super) async fn show(
     model: &mut Model,
     (file, reload): (Option<MemoryFile>, Option<Reload>),
 ) -> anyhow::Result<Option<ClientError>> {
-    let mut ending = Ending::listen().context("signals cannot be handled")?;
+    let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut input = Lines::open().context("the terminal cannot be read")?;
-    let (control, mut answers) = EffectRunner::new(client.clone(), file);
+    let (runner, mut answers) = EffectRunner::new(client.clone(), file);
     let (lines, commands) = (Vec::new(), String::new());
-    let mut paper = PlainOutput { lines, commands, outlets: outlets(), reload };
+    let mut output = PlainOutput { lines, commands, notify_methods: notify_methods(), reload };
     let mut printer = Printer::default();
     model.is_plain = true;
-    paper.lines.push(format!("You are {}. /help lists the commands, /quit ends", model.name));
+    output.lines.push(format!("You are {}. /help lists the commands, /quit exits", model.name));
     let mut changes = client.changes();
     changes.mark_changed();
     let mut people = client.presence();
@@ -61,7 +61,7 @@ pub(super) async fn show(
     let failed = loop {
         let mut batch = VecDeque::from([Msg::Now(now_ms())]);
         tokio::select! {
-            () = ending.signal_while(model.is_composing) => break None,
+            () = exit_signals.signal_while(model.is_composing) => break None,
             typed = input.next(), if !model.is_composing => match typed {
                 Some(typed) => batch.push_back(printer.typed(model, typed)),
                 None => break None,
@@ -75,25 +75,25 @@ pub(super) async fn show(
             }
             _ = tick.tick() => {}
         }
-        let next = react(model, batch, &control, &mut paper);
+        let next = handle_batch(model, batch, &runner, &mut output);
         // The user's editor may have the terminal. A closed terminal ends the chat.
         let is_there = model.is_composing || {
-            paper.lines.extend(printer.lines(model));
-            input.resume().is_ok() && paper.write().is_ok()
+            output.lines.extend(printer.lines(model));
+            input.resume().is_ok() && output.write().is_ok()
         };
         match next {
-            Next::End(failed) => break failed,
+            LoopStep::End(failed) => break failed,
             _ if !is_there => break None,
-            Next::Compose(text) => {
+            LoopStep::Compose(text) => {
                 input.pause().await;
-                control.compose(text);
+                runner.compose(text);
             }
-            // The terminal was never taken, so the shell's own Ctrl+Z works.
-            Next::Suspend | Next::GoOn => {}
+            // The terminal is not in raw mode, so Ctrl+Z works without our help.
+            LoopStep::Suspend | LoopStep::Continue => {}
         }
     };
     input.pause().await;
-    control.finish(answers, model.memory()).await;
+    runner.finish(answers, model.memory()).await;
     Ok(failed)
 }
 
@@ -116,31 +116,31 @@ impl Surface for PlainOutput {
 
     fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg> {
         match change {
-            Change::Notify(news) => {
-                self.lines.push(told(&news));
+            Change::Notify(notification) => {
+                self.lines.push(notification_line(&notification));
                 let via = &model.settings.notifications.via;
                 let is_away = !model.watched();
                 if is_away && via.contains(&NotifyMethod::Bell) {
                     self.commands.push('\x07');
                 }
-                if is_away && self.outlets.uses_desktop(via) {
-                    runner.spawn(show_on_desktop(news));
+                if is_away && self.notify_methods.uses_desktop(via) {
+                    runner.spawn(show_on_desktop(notification));
                 }
                 None
             }
             Change::Copy(text) => {
                 let write = |sequence: &str| self.commands.push_str(sequence);
-                copy(text, self.outlets, runner, write)
+                copy(text, self.notify_methods, runner, write)
             }
-            Change::Reload => Some(read_again(self.reload.as_ref())),
+            Change::Reload => Some(reload_settings(self.reload.as_ref())),
             Change::Title(_) | Change::Mouse(_) | Change::Theme(_) => None,
         }
     }
 }
 
 /// A line about messages in other conversations.
-fn told(news: &News) -> String {
-    let News { title, text, is_summary } = news;
+fn notification_line(notification: &Notification) -> String {
+    let Notification { title, text, is_summary } = notification;
     match (is_summary, title.starts_with('#')) {
         (true, _) => text.clone(),
         (false, true) => format!("New in {title}: {text}"),

@@ -30,15 +30,15 @@ const CONNECTION_MS: u64 = 1_000;
 /// The state of the last own message is reported once it has lasted this long, in milliseconds.
 const STATE_MS: u64 = 500;
 
-/// Cells of the message that another one answers.
+/// Maximum width of a quoted message, in cells.
 const QUOTE: usize = 60;
 
 /// Tracks what was printed so far.
 #[derive(Debug, Default)]
 pub(in crate::ui::chat) struct Printer {
     open: Option<ChatKey>,
-    /// Sequence numbers of the messages that were written of the open conversation; empty before
-    /// the first.
+    /// Sequence numbers of the open conversation's messages that were printed; empty before the
+    /// first.
     written: Range<u64>,
     /// The last notice written.
     notice: Option<Notice>,
@@ -46,36 +46,36 @@ pub(in crate::ui::chat) struct Printer {
     date: String,
     time: String,
     draft: String,
-    connection: Steady<String>,
+    connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
-    state: Steady<(u64, Option<String>)>,
+    state: Debounced<(u64, Option<String>)>,
     /// The selected message, and what was written about it.
     selected: Option<At>,
     details: Vec<String>,
-    /// Number of the last search, how many of its results were written, and whether it was said
-    /// that it has ended.
+    /// Number of the last search, how many of its results were written, and whether its end was
+    /// reported.
     search: (u32, usize, bool),
     /// The user wants earlier messages.
     wants_older: bool,
     /// The user has typed something in the open conversation.
     has_typed: bool,
-    /// The last input was a paste. If no line break ends it, its last line comes with the next
-    /// Enter.
+    /// The last input was a paste. If it has no final line break, its last line arrives with the
+    /// next Enter.
     has_pasted: bool,
 }
 
-/// A value that is reported once it has lasted.
+/// A value that is reported only after it has been stable for a while.
 #[derive(Debug, Default)]
-struct Steady<T> {
-    told: Option<T>,
+struct Debounced<T> {
+    reported: Option<T>,
     /// The next value, and since when.
     next: Option<(T, u64)>,
 }
 
-impl<T: Clone + PartialEq> Steady<T> {
+impl<T: Clone + PartialEq> Debounced<T> {
     /// Returns a new value that has lasted for `after_ms`.
     fn report(&mut self, value: T, now_ms: u64, after_ms: u64) -> Option<T> {
-        if self.told.as_ref() == Some(&value) {
+        if self.reported.as_ref() == Some(&value) {
             self.next = None;
             return None;
         }
@@ -87,7 +87,7 @@ impl<T: Clone + PartialEq> Steady<T> {
             self.next = Some((value, since));
             return None;
         }
-        (self.told, self.next) = (Some(value.clone()), None);
+        (self.reported, self.next) = (Some(value.clone()), None);
         Some(value)
     }
 }
@@ -159,13 +159,13 @@ impl Printer {
         match intent.map(|intent| intent.kind) {
             _ if self.has_pasted => "An empty line sends it, another line is added to it",
             Some(IntentKind::Edit) => {
-                "An empty line saves the edit, another line replaces it, a command takes it back"
+                "An empty line saves the edit, another line replaces it, a command cancels"
             }
             _ => "An empty line sends it, another line replaces it",
         }
     }
 
-    /// Another conversation is open, or none.
+    /// Prints the heading after the open conversation has changed.
     fn open(&mut self, model: &Model, out: &mut Vec<String>) {
         let (connection, search) = (std::mem::take(&mut self.connection), self.search);
         *self = Self { open: model.open, connection, search, ..Self::default() };
@@ -189,17 +189,17 @@ impl Printer {
             }
         };
         out.push(format!("Now in {}{online}{unread}{room}", chat.title));
-        // Says so if the next text answers a message.
+        // Announce a reply in progress.
         out.extend(intent::summary(model).filter(|_| chat.editor.is_empty()));
         if chat.role() == Some(RoomRole::Invited) {
             out.push("You are invited: /join accepts, /leave declines".to_owned());
         }
         // Do not report the state of messages sent before the conversation was opened.
-        self.state.told = Some((chat.last_own, own_state(model, chat)));
+        self.state.reported = Some((chat.last_own, own_state(model, chat)));
         self.notice = answers(chat).next_back().cloned();
     }
 
-    /// Results of a search that have arrived, each with the command that goes there.
+    /// Results of a search that have arrived, each with the `/go` command for it.
     fn search(&mut self, model: &Model, out: &mut Vec<String>) {
         let search = &model.search;
         let (number, written, has_ended) = self.search;
@@ -248,7 +248,7 @@ impl Printer {
         }
     }
 
-    /// Earlier messages, once the user wants some and they are loaded.
+    /// Prints earlier messages after `/older`, once they are loaded.
     fn older(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
         let Some(layout) = Layout::of(model).filter(|_| self.wants_older) else { return };
         let window = Frame::new(model, layout.timeline).window(chat);
@@ -266,7 +266,7 @@ impl Printer {
         if has(|row| matches!(row, Row::Start)) {
             out.push(format!("This is the start of {}", chat.title));
         } else if has(|row| matches!(row, Row::Gap(..))) {
-            out.push("No server answers now: earlier messages are not here".to_owned());
+            out.push("Earlier messages cannot be loaded: no server answers".to_owned());
         }
     }
 
@@ -321,7 +321,7 @@ impl Printer {
                     let time = model.settings.clock.text(&model.local(ms));
                     begin.push_str(&format!(", written {}", time.trim_start()));
                 }
-                for sign in chat.signs(message) {
+                for sign in chat.annotations(message) {
                     begin.push_str(&format!(", {sign}"));
                 }
                 let text = chat.text_of(message).unwrap_or_default();
@@ -344,7 +344,7 @@ impl Printer {
         }
     }
 
-    /// Answers to commands.
+    /// Prints new answers to commands.
     fn notices(&mut self, chat: &Chat, out: &mut Vec<String>) {
         let is_last = |notice: &&Notice| {
             let last = self.notice.as_ref();
@@ -425,7 +425,9 @@ fn own_state(model: &Model, chat: &Chat) -> Option<String> {
     }
     if chat.pending.values().any(|pending| pending.accepted) {
         let title = &chat.title;
-        return Some(format!("Your message is saved by the servers. Its place in {title} follows"));
+        return Some(format!(
+            "Your message is saved by the servers, and waits to appear in {title}"
+        ));
     }
     if chat.last_own == 0 {
         return None;
@@ -444,7 +446,7 @@ fn commands(model: &Model) -> Vec<String> {
     let all = help::lines(&model.settings.keymap);
     let commands = all.into_iter().skip_while(|(name, _)| name != "Commands").skip(1);
     let mut lines = vec![
-        "A line goes to the open conversation. After a \\ at its end, the message goes on in the \
+        "Each line is sent to the open conversation. End it with \\ to continue the message on the \
          next line"
             .to_owned(),
     ];

@@ -3,7 +3,7 @@
 use super::*;
 use crate::chat::write::Notify;
 use crate::ui::chat::display::Change;
-use crate::ui::chat::notify::{News, When};
+use crate::ui::chat::notify::{Notification, When};
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
 const READ_AFTER_MS: u64 = 1_500;
@@ -18,9 +18,9 @@ fn changes(b: &mut Bench) -> Vec<Change> {
 }
 
 /// The notifications since the last call, as title and text.
-fn told(b: &mut Bench) -> Vec<String> {
+fn notifications(b: &mut Bench) -> Vec<String> {
     let news = changes(b).into_iter().filter_map(|change| match change {
-        Change::Notify(News { title, text, .. }) => Some(format!("{title} | {text}")),
+        Change::Notify(Notification { title, text, .. }) => Some(format!("{title} | {text}")),
         _ => None,
     });
     news.collect()
@@ -41,32 +41,32 @@ fn only_unseen_messages_notify() {
     let mut b = with_two();
     b.say(1, BOB, 1, &["seen"]);
     b.after(5_000);
-    assert_eq!(told(&mut b), [""; 0], "the conversation is open and somebody is there");
+    assert_eq!(notifications(&mut b), [""; 0], "the conversation is open and somebody is there");
     b.say(2, 3, 1, &["hi\nthere"]);
-    assert_eq!(told(&mut b), [""; 0], "others may follow");
+    assert_eq!(notifications(&mut b), [""; 0], "others may follow");
     b.after(500);
-    assert_eq!(told(&mut b), ["carol | hi there"]);
+    assert_eq!(notifications(&mut b), ["carol | hi there"]);
     b.after(9_000);
-    assert_eq!(told(&mut b), [""; 0], "once");
+    assert_eq!(notifications(&mut b), [""; 0], "once");
     b.msg(Msg::Focus(false));
     b.say(1, BOB, 2, &["one"]);
     b.say(1, BOB, 3, &["\x1b]52;c;eA==\x07two"]);
     b.after(500);
-    assert_eq!(told(&mut b), ["bob | 2 new messages, the last: ␛]52;c;eA==␇two"]);
+    assert_eq!(notifications(&mut b), ["bob | 2 new messages, the last: ␛]52;c;eA==␇two"]);
     b.say(1, BOB, 4, &["three"]);
     b.say(2, 3, 2, &["four"]);
     b.after(2_999);
-    assert_eq!(told(&mut b), [""; 0], "a flood is no reason for a concert");
+    assert_eq!(notifications(&mut b), [""; 0], "notifications are rate-limited");
     b.after(1);
-    assert_eq!(told(&mut b), ["rustchat | 2 new messages: bob 1, carol 1"]);
+    assert_eq!(notifications(&mut b), ["rustchat | 2 new messages: bob 1, carol 1"]);
     b.say(1, BOB, 5, &["read elsewhere"]);
     b.mark(1, ALICE, 5, 5);
     b.after(9_000);
-    assert_eq!(told(&mut b), [""; 0], "on another device");
+    assert_eq!(notifications(&mut b), [""; 0], "on another device");
 }
 
 #[test]
-fn the_backlog_is_one_notification_and_none_for_somebody_who_is_there() {
+fn the_backlog_is_one_notification_and_none_for_an_active_user() {
     for (is_there, expected) in [(true, 0), (false, 1)] {
         let mut b = Bench::cold(80, 24);
         b.msg(Msg::Focus(is_there));
@@ -77,9 +77,9 @@ fn the_backlog_is_one_notification_and_none_for_somebody_who_is_there() {
         b.say(2, 3, 1, &["word"; 40]);
         b.after(500);
         b.after(9_000);
-        let told = told(&mut b);
-        assert_eq!(told.len(), expected, "{told:?}");
-        assert!(told.iter().all(|text| text.starts_with("rustchat | 43 new messages: ")));
+        let notifications = notifications(&mut b);
+        assert_eq!(notifications.len(), expected, "{notifications:?}");
+        assert!(notifications.iter().all(|text| text.starts_with("rustchat | 43 new messages: ")));
     }
 }
 
@@ -90,16 +90,16 @@ fn the_user_chooses_what_notifies() {
     b.model.settings.notifications.preview = false;
     b.say(1, BOB, 1, &["secret"]);
     b.after(500);
-    assert_eq!(told(&mut b), ["bob | new message"]);
+    assert_eq!(notifications(&mut b), ["bob | new message"]);
     b.model.settings.notifications.when = When::Never;
     b.say(1, BOB, 2, &["secret"]);
     b.after(9_000);
-    assert_eq!(told(&mut b), [""; 0]);
+    assert_eq!(notifications(&mut b), [""; 0]);
     b.model.settings.notifications.when = When::Unfocused;
     b.msg(Msg::Focus(true));
     b.say(2, 3, 1, &["elsewhere"]);
     b.after(9_000);
-    assert_eq!(told(&mut b), [""; 0], "the terminal is focused");
+    assert_eq!(notifications(&mut b), [""; 0], "the terminal is focused");
 
     let mut info = room(7, "ops", &[BOB, ALICE], 0, 0);
     info.room.as_mut().unwrap().notify = Notify::Mentions;
@@ -108,21 +108,21 @@ fn the_user_chooses_what_notifies() {
     b.model.settings.notifications.preview = true;
     b.post(7, BOB, 1, vec![Body::text("nothing for you")]);
     b.after(9_000);
-    assert_eq!(told(&mut b), [""; 0]);
+    assert_eq!(notifications(&mut b), [""; 0]);
     b.post(7, BOB, 2, vec![Body::text("@alice look"), Body::text("at this")]);
     b.after(500);
-    assert_eq!(told(&mut b), ["#ops | bob: @alice look"]);
+    assert_eq!(notifications(&mut b), ["#ops | bob: @alice look"]);
 }
 
 #[test]
 fn a_muted_conversation_is_quiet_until_its_time_is_over() {
     let mut b = with_two();
     b.keys("/mute_30m enter");
-    assert_eq!(b.flash(), "bob tells you nothing for 30m, on this machine");
+    assert_eq!(b.flash(), "bob is muted for 30m, on this machine");
     b.msg(Msg::Focus(false));
     b.say(1, BOB, 1, &["quiet"]);
     b.after(9_000);
-    assert_eq!((told(&mut b).len(), b.model.unread()), (0, 0));
+    assert_eq!((notifications(&mut b).len(), b.model.unread()), (0, 0));
     assert!(b.screen().contains("bob             1 │"), "{}", b.screen());
     // It is saved for the next start.
     let memory = b.model.memory();
@@ -131,17 +131,17 @@ fn a_muted_conversation_is_quiet_until_its_time_is_over() {
     again.talk(1, &[ALICE, BOB], 1, 0);
     assert_eq!(again.model.unread(), 0);
     b.after(30 * 60_000);
-    assert_eq!((told(&mut b).len(), b.model.unread()), (0, 1), "that message is old");
+    assert_eq!((notifications(&mut b).len(), b.model.unread()), (0, 1), "that message is old");
     b.say(1, BOB, 2, &["loud"]);
     b.after(500);
-    assert_eq!(told(&mut b), ["bob | loud"]);
+    assert_eq!(notifications(&mut b), ["bob | loud"]);
     for (typed, muted) in [("/notify_none", true), ("/notify_all", false)] {
         b.keys(typed);
         b.keys("enter");
         assert_eq!(b.model.current().unwrap().is_muted(), muted, "{typed}: {}", b.flash());
     }
     b.keys("/notify_mentions enter");
-    assert_eq!(b.flash(), "Here, /notify all or none: every message is meant for you");
+    assert_eq!(b.flash(), "In a direct conversation, use /notify all or /notify none");
 }
 
 #[test]

@@ -82,7 +82,7 @@ fn a_message_stays_in_the_column_of_texts() {
 
 /// Lines from the program begin to the left of all names, in a style that no text of a user has.
 #[test]
-fn nobody_can_speak_as_the_program() {
+fn no_message_can_pass_for_a_line_of_the_program() {
     let mut b = Bench::new(80, 24, 3);
     b.keys("alt+1");
     let lost = "~ n2 lost: connection reset · connected to n1 after 0.8s";
@@ -140,7 +140,7 @@ fn times_are_those_of_the_server() {
 }
 
 #[test]
-fn names_titles_reasons_and_errors_are_read_and_do_nothing() {
+fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
     // This size also shows the list of members.
     let (columns, rows) = SIZES[0];
     for (name, text) in texts() {
@@ -230,7 +230,7 @@ fn lists_of_rooms_and_members_show_what_a_terminal_must_not_get() {
 }
 
 #[test]
-fn results_of_a_search_are_read_and_do_nothing() {
+fn search_results_are_displayed_harmlessly() {
     for (name, text) in texts() {
         for (columns, rows) in SIZES {
             let mut b = Bench::new(columns, rows, 2);

@@ -32,7 +32,7 @@ fn bench() -> Bench {
 fn a_selected_message_is_answered_by_what_is_written_next() {
     let mut b = bench();
     b.keys("ctrl+o k r");
-    assert!(b.screen().contains(" Answering bob: deploy is out · Esc takes it back "));
+    assert!(b.screen().contains(" Answering bob: deploy is out · Esc cancels "));
     b.keys("great enter again enter");
     assert_eq!(sent(&mut b), [Body::reply("great", id(1)), Body::text("again")]);
     b.keys("ctrl+o k r a_draft esc enter");
@@ -50,7 +50,7 @@ fn an_own_message_is_edited_in_the_input_and_the_draft_comes_back() {
     b.keys("ctrl+o e enter");
     assert_eq!((sent(&mut b), b.text()), (vec![], "half"), "nothing has changed");
     b.keys("ctrl+o e esc ctrl+o k e");
-    assert_eq!((b.flash(), b.text()), ("Only its author can edit it", "half"));
+    assert_eq!((b.flash(), b.text()), ("Only the author can edit a message", "half"));
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn a_message_is_deleted_after_a_second_key() {
     b.keys("d");
     assert_eq!(sent(&mut b), [Body::deletion(id(2))]);
     b.keys("k d d");
-    assert_eq!((sent(&mut b), b.flash()), (vec![], "Only its author can delete it"));
+    assert_eq!((sent(&mut b), b.flash()), (vec![], "Only the author can delete a message"));
 }
 
 #[test]

@@ -15,7 +15,7 @@ fn together(columns: u16, rows: u16) -> Bench {
     b
 }
 
-/// Who is online, and who is writing in #ops.
+/// Reports who is online, and who is writing in #ops.
 fn tell(b: &mut Bench, online: &[u64], writing: &[u64]) {
     let (online, writing) = (online.iter(), writing.iter());
     b.msg(Msg::Presence(Presence {
@@ -40,7 +40,7 @@ fn marks_show_who_is_online() {
     for text in ["bob ●  ", "carol ○  ", "3 members, 2 online │"] {
         assert!(screen.contains(text), "{text}: {screen}");
     }
-    // Without a connection, nobody knows.
+    // Without a connection, presence is unknown.
     b.msg(Msg::Presence(Presence::default()));
     let screen = b.screen();
     assert!(!screen.contains(['●', '○']) && screen.contains("3 members │"), "{screen}");
@@ -84,7 +84,7 @@ fn the_status_line_says_who_is_writing_here() {
     let cases: [(&[u64], &str); 4] = [
         (&[BOB], "│ bob is writing │ west"),
         (&[BOB, 3], "│ bob and carol are writing │ west"),
-        (&[BOB, 3, 4], "│ 3 are writing │ west"),
+        (&[BOB, 3, 4], "│ 3 people are writing │ west"),
         (&[], "▸ n1 t8 │ west"),
     ];
     for (who, says) in cases {

@@ -6,7 +6,7 @@ use crate::support::hostile::{acts, texts};
 use crate::ui::chat::display::Change;
 use crate::ui::chat::model::Scroll;
 use crate::ui::chat::selection::At;
-use crate::ui::chat::{Next, next};
+use crate::ui::chat::{LoopStep, next};
 use crate::ui::theme::Role;
 use ratatui::style::Modifier;
 
@@ -97,9 +97,9 @@ fn reading_screen_at_80x24() {
     assert_eq!(copied(&mut b), ["https://wiki.example/runbook/with/a/long/path/that/does/not/fit"]);
 }
 
-/// The mouse selects whole texts: nothing is beside them, and they are as they were written.
+/// The bare view shows texts as written and without side columns, for selecting with the mouse.
 #[test]
-fn a_hundred_and_twenty_by_forty_without_anything_beside() {
+fn bare_view_at_120x40() {
     let mut b = reader(120, 40);
     let link = format!("**see** https://example.org/{}", "0123456789".repeat(13));
     b.say(1, BOB, 1, &[&link]);
@@ -152,7 +152,7 @@ fn links_open_only_by_a_key_and_only_if_they_are_what_they_seem() {
     b.keys("k o");
     assert!(b.flash().contains("has hidden characters"), "{}", b.flash());
     b.keys("k o u");
-    assert_eq!(b.flash(), "There is no link in it");
+    assert_eq!(b.flash(), "That message has no link");
     assert!(opened(&b).is_empty() && copied(&mut b).is_empty());
     b.keys("esc /open_2 enter");
     assert_eq!(opened(&b), ["http://a.example/1"]);
@@ -199,7 +199,7 @@ fn the_selected_message_stays_in_view() {
 }
 
 #[test]
-fn the_state_is_told_in_words() {
+fn the_state_is_shown_in_words() {
     let mut b = reader(80, 24);
     let state = |b: &Bench| hint(b).split(" · ").next().unwrap().to_owned();
     b.queue(1, 1, "up");
@@ -223,7 +223,7 @@ fn the_state_is_told_in_words() {
 }
 
 #[test]
-fn details_are_those_that_are_known() {
+fn only_known_details_are_shown() {
     let mut b = reader(120, 40);
     b.say(1, BOB, 1, &["one", "two"]);
     b.keys("ctrl+o i");
@@ -389,8 +389,8 @@ fn the_editor_keeps_the_terminal_although_the_client_has_failed() {
     b.keys("draft ctrl+x");
     let failed = Connection::Failed(ClientError::PasswordNeeded);
     b.tell(ClientEvent::Connection(failed));
-    assert!(matches!(next(&b.model, false, false), Next::GoOn));
+    assert!(matches!(next(&b.model, false, false), LoopStep::Continue));
     b.msg(Msg::Composed(Ok("a longer draft".into())));
-    assert!(matches!(next(&b.model, false, false), Next::End(Some(_))));
+    assert!(matches!(next(&b.model, false, false), LoopStep::End(Some(_))));
     assert_eq!(b.text(), "a longer draft");
 }

@@ -20,7 +20,7 @@ fn texts(texts: &[&str]) -> Vec<Body> {
 }
 
 /// Describes a room, as changed by `change`.
-fn told(b: &mut Bench, mut info: ConversationInfo, change: impl FnOnce(&mut RoomInfo)) {
+fn describe(b: &mut Bench, mut info: ConversationInfo, change: impl FnOnce(&mut RoomInfo)) {
     change(info.room.as_mut().unwrap());
     b.tell(ClientEvent::Conversation(info));
 }
@@ -38,7 +38,7 @@ fn titles(b: &Bench) -> Vec<&str> {
 fn in_ops(who: &[u64], last_seq: u64) -> Bench {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
-    told(&mut b, room(OPS, "ops", who, last_seq, last_seq), |info| info.version = 7);
+    describe(&mut b, room(OPS, "ops", who, last_seq, last_seq), |info| info.version = 7);
     b.ready(2);
     b.keys("/switch_ops enter");
     b.effects.clear();
@@ -59,15 +59,15 @@ fn busy(columns: u16, rows: u16) -> Bench {
     b.cluster(Some(1), 8, 3);
     b.talk(1, &[ALICE, BOB], 1, 1);
     b.say(1, BOB, 1, &["see you there"]);
-    told(&mut b, room(OPS, "ops", &[BOB, ALICE, 3, 4], 5, 2), |info| {
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3, 4], 5, 2), |info| {
         info.topic = "what runs and what does not".into();
         info.notify = Notify::All;
         (info.unread, info.mentions) = (2, 1);
     });
     let mut random = room(3, "random", &[BOB, ALICE], 7, 0);
-    random.last_at_ms = NOON + 500;
-    told(&mut b, random, |info| info.notify = Notify::Nothing);
-    told(&mut b, room(4, "lounge", &[BOB], 9, 0), |info| {
+    random.last_at_ms = START_MS + 500;
+    describe(&mut b, random, |info| info.notify = Notify::Nothing);
+    describe(&mut b, room(4, "lounge", &[BOB], 9, 0), |info| {
         (info.role, info.unread) = (RoomRole::Invited, 0);
     });
     b.post(OPS, 4, 3, vec![Note::Joined.body()]);
@@ -151,7 +151,7 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     b.talk(1, &[ALICE, BOB], 0, 0);
     // Of the messages 5 to 10, two are notes, and one mentions alice.
     let ops = room(OPS, "ops", &[BOB, ALICE, 3], 10, 4);
-    told(&mut b, ops.clone(), |info| (info.unread, info.mentions) = (4, 1));
+    describe(&mut b, ops.clone(), |info| (info.unread, info.mentions) = (4, 1));
     b.ready(2);
     let counts = |b: &Bench| (chat(b, "#ops").unread(), chat(b, "#ops").mentions);
     assert_eq!(counts(&b), (4, 1));
@@ -170,7 +170,7 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     b.mark(OPS, ALICE, 13, 13);
     assert_eq!(counts(&b), (0, 0));
     // The room comes again with other settings, before the server knows what was read.
-    told(&mut b, ConversationInfo { last_seq: 13, ..ops }, |info| {
+    describe(&mut b, ConversationInfo { last_seq: 13, ..ops }, |info| {
         (info.unread, info.mentions, info.notify) = (6, 2, Notify::All);
     });
     assert_eq!(counts(&b), (0, 0));
@@ -187,7 +187,7 @@ fn each_room_counts_what_the_user_wants() {
     ] {
         let mut b = Bench::cold(80, 24);
         b.talk(1, &[ALICE, BOB], 0, 0);
-        told(&mut b, room(OPS, "ops", &[BOB, ALICE], 0, 0), |info| info.notify = notify);
+        describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 0, 0), |info| info.notify = notify);
         b.ready(2);
         b.post(OPS, BOB, 1, texts(&["one", "@alice two", "three"]));
         assert!(b.screen().contains(status), "{notify:?}: {}", b.screen());
@@ -200,7 +200,7 @@ fn each_room_counts_what_the_user_wants() {
 }
 
 #[test]
-fn many_who_join_are_one_line_that_nobody_has_to_read() {
+fn many_joins_share_one_line_and_are_never_unread() {
     let mut b = in_ops(&[BOB, ALICE], 1);
     b.after(READ_AFTER_MS);
     for n in 0..13 {
@@ -229,7 +229,7 @@ fn scrolling_over_notes_comes_back_to_the_same_rows() {
         bodies.extend(texts(&["one", "two\nlines", "three", "four"]));
         b.post(OPS, 3, seq, bodies);
     }
-    // More notes than one line takes.
+    // More notes than fit into one block.
     b.post(OPS, BOB, 601, vec![Note::Joined.body(); 1_200]);
     b.post(OPS, BOB, 1_801, texts(&["last"]));
     b.keys("ctrl+end pgup pgup");
@@ -265,7 +265,7 @@ fn serve(b: &mut Bench) -> Vec<(u64, u64)> {
 fn unpushed_messages_are_loaded_on_reading() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
-    told(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {
         (info.visible_from, info.pushed_from) = (301, 801);
     });
     b.ready(2);
@@ -285,7 +285,7 @@ fn unpushed_messages_are_loaded_on_reading() {
         b.keys("pgdn");
         serve(&mut b);
     }
-    assert!(chat(&b, "#ops").whole(), "{} loaded", chat(&b, "#ops").messages.len());
+    assert!(chat(&b, "#ops").is_fully_loaded(), "{} loaded", chat(&b, "#ops").messages.len());
     b.keys("ctrl+home pgup");
     assert_eq!(serve(&mut b), [], "nothing before can be had");
 }
@@ -295,7 +295,7 @@ fn in_a_large_room_a_message_is_only_committed() {
     for (members, words) in [(20, "thanks  read by 1 of 2"), (21, "thanks")] {
         let mut b = Bench::cold(80, 24);
         b.talk(1, &[ALICE, BOB], 0, 0);
-        told(&mut b, room(OPS, "ops", &[BOB, ALICE, 3], 0, 0), |info| info.members = members);
+        describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3], 0, 0), |info| info.members = members);
         b.ready(2);
         b.keys("/switch_ops enter");
         b.queue(OPS, 1, "thanks");
@@ -313,7 +313,7 @@ fn in_a_large_room_a_message_is_only_committed() {
 fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
-    told(&mut b, room(OPS, "ops@west", &[ALICE], 0, 0), |info| info.members = 5);
+    describe(&mut b, room(OPS, "ops@west", &[ALICE], 0, 0), |info| info.members = 5);
     b.ready(2);
     b.keys("/switch_ops enter");
     b.queue(OPS, 1, "can you hear me?");
@@ -325,7 +325,7 @@ fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
     assert!(row("✓         alice  can you hear me?") > row("bob  anybody there?"), "{screen}");
     assert_eq!(chat(&b, "#ops@west").waiting(), (0, 0), "no message waits on this machine");
     b.keys("/queue enter");
-    assert!(b.flash().starts_with("No message waits"), "{}", b.flash());
+    assert!(b.flash().starts_with("No queued messages"), "{}", b.flash());
     b.commit(OPS, 1, 2);
     b.post(OPS, ALICE, 2, texts(&["can you hear me?"]));
     let screen = b.screen();
@@ -338,18 +338,18 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
     b.talk(1, &[ALICE, BOB], 0, 0);
     let tell = |b: &mut Bench| {
         let info = room(OPS, "ops@west", &[ALICE], 0, 0);
-        told(b, info, |info| info.notify = Notify::All);
+        describe(b, info, |info| info.notify = Notify::All);
     };
     tell(&mut b);
     b.ready(2);
     b.msg(Msg::Focus(false));
     b.post(OPS, BOB, 1, texts(&["anybody there?"]));
     b.after(500);
-    let is_news = |effect: &Effect| match effect {
+    let can_be_unread = |effect: &Effect| match effect {
         Effect::Display(Change::Notify(news)) => news.title == "#ops@west",
         _ => false,
     };
-    assert!(b.effects.iter().any(is_news), "{:?}", b.effects);
+    assert!(b.effects.iter().any(can_be_unread), "{:?}", b.effects);
     b.keys("/switch enter opw enter dra");
     assert_eq!((b.model.current().unwrap().title.as_str(), b.text()), ("#ops@west", "dra"));
     let mut again = Bench::cold(80, 24);
@@ -363,13 +363,13 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
 }
 
 #[test]
-fn each_command_orders_what_it_says() {
+fn each_room_command_requests_its_change() {
     let role = |name: &str, change| RoomOrder::Role { name: name.into(), change };
     let set = |setting| RoomOrder::own(RoomAction::Set { setting, version: 7 });
     let leave = RoomAction::SetRole { user: UserId::default(), role: RoomRole::None };
     let notify = RoomOrder::Action {
         action: RoomAction::SetNotify(Notify::All),
-        done: "#ops counts every message from now on".into(),
+        done: "#ops notifies you of every message from now on".into(),
     };
     for (typed, command, expected) in [
         ("/invite_Carol", "/invite carol", role("carol", RoleChange::Invite)),
@@ -399,7 +399,7 @@ fn commands_that_cannot_work_say_what_to_do() {
     for (typed, says) in [
         ("/kick", "/kick NAME: the name is missing. /who lists the members"),
         ("/role_bob_king", "/role NAME owner, moderator or member"),
-        ("/notify", "#ops counts only mentions of you now. /notify all, mentions or none"),
+        ("/notify", "#ops notifies you of mentions only. Use /notify all, mentions or none"),
         ("/topic", "#ops has no topic. /topic TEXT sets one"),
         ("/join", "/join #ROOM: the name is missing. /rooms lists them"),
         ("/create_#ops", "#ops exists already: /join #ops"),
@@ -412,7 +412,7 @@ fn commands_that_cannot_work_say_what_to_do() {
     }
     let mut b = in_ops(&[BOB, ALICE], 1);
     b.keys("/switch_bob enter /who enter");
-    assert!(b.flash().starts_with("This works in a room. /join #ROOM"), "{}", b.flash());
+    assert!(b.flash().starts_with("This works only in a room. /join #ROOM"), "{}", b.flash());
     b.keys("ctrl+u /switch_ops enter");
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.keys("/invite_carol enter");
@@ -426,7 +426,7 @@ fn commands_that_cannot_work_say_what_to_do() {
 fn a_topic_can_be_read_in_full_and_edited() {
     let mut b = in_ops(&[BOB, ALICE], 1);
     let ops = room(OPS, "ops", &[BOB, ALICE], 1, 1);
-    told(&mut b, ops, |info| info.topic = "what runs".into());
+    describe(&mut b, ops, |info| info.topic = "what runs".into());
     b.keys("/topic enter");
     assert_eq!(b.text(), "/topic what runs");
 }
@@ -434,7 +434,7 @@ fn a_topic_can_be_read_in_full_and_edited() {
 #[test]
 fn a_private_room_is_left_only_after_a_second_enter() {
     let mut b = in_ops(&[BOB, ALICE], 1);
-    told(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |info| info.private = true);
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |info| info.private = true);
     assert!(b.screen().lines().next().unwrap().ends_with("private, 2 members"), "{}", b.screen());
     let ordered = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::ChangeRoom { .. }));
     b.keys("/leave enter");
@@ -453,7 +453,7 @@ fn a_room_is_joined_by_name_and_what_is_typed_next_belongs_there() {
     let written = Effect::Write { chat: open, to, bodies: vec![Body::text("hello")] };
     assert!(b.effects.contains(&written), "{:?}", b.effects);
     b.keys("dr");
-    told(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |_| {});
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |_| {});
     b.msg(Msg::Joined { chat: open, result: Ok(Some(conversation(OPS))) });
     b.keys("aft");
     assert_eq!((titles(&b), b.text()), (vec!["#ops", "bob"], "draft"));
@@ -491,7 +491,7 @@ fn a_room_that_does_not_exist_brings_the_command_back() {
 fn an_invitation_is_accepted_with_enter() {
     let mut b = Bench::new(80, 24, 0);
     let lounge = room(4, "lounge", &[BOB], 9, 0);
-    told(&mut b, lounge, |info| (info.role, info.unread) = (RoomRole::Invited, 0));
+    describe(&mut b, lounge, |info| (info.role, info.unread) = (RoomRole::Invited, 0));
     assert_eq!(b.flash(), "You are invited to #lounge: /join #lounge accepts");
     assert_eq!((b.model.unread(), titles(&b)[0]), (0, "#lounge"));
     b.keys("/switch_lounge enter");
@@ -502,25 +502,25 @@ fn an_invitation_is_accepted_with_enter() {
     b.keys("ctrl+u enter");
     let chat = b.model.open.unwrap();
     assert!(b.effects.contains(&Effect::Join { chat, name: "#lounge".into() }));
-    told(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = 10);
+    describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = 10);
     b.post(4, ALICE, 10, vec![Note::Joined.body()]);
     assert!(b.screen().contains("*  alice joined"), "{}", b.screen());
 }
 
 #[test]
-fn a_room_that_was_left_goes_once_another_is_open() {
+fn a_room_that_was_left_disappears_once_another_is_open() {
     let mut b = in_ops(&[BOB, ALICE], 1);
-    told(&mut b, room(OPS, "ops", &[BOB], 1, 1), |info| info.role = RoomRole::None);
-    assert!(b.screen().contains("~ you are no longer in #ops; /join comes back"), "{}", b.screen());
+    describe(&mut b, room(OPS, "ops", &[BOB], 1, 1), |info| info.role = RoomRole::None);
+    assert!(b.screen().contains("~ you are no longer in #ops; /join rejoins it"), "{}", b.screen());
     b.keys("hi enter");
-    assert_eq!((b.flash(), b.text()), ("You are not in #ops: /join comes back", "hi"));
+    assert_eq!((b.flash(), b.text()), ("You are not in #ops: /join rejoins it", "hi"));
     b.keys("ctrl+u /switch_bob enter");
     assert_eq!(titles(&b), ["bob"]);
     // While this device was offline, the user left one of two rooms on another.
-    told(&mut b, room(5, "news", &[BOB, ALICE], 1, 1), |_| {});
-    told(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
+    describe(&mut b, room(5, "news", &[BOB, ALICE], 1, 1), |_| {});
+    describe(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
     b.tell(ClientEvent::Connection(Connection::Discovering));
-    told(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
+    describe(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
     assert_eq!(titles(&b).len(), 3, "the list is not complete yet");
     b.ready(3);
     assert!(titles(&b).contains(&"#talk") && !titles(&b).contains(&"#news"), "{:?}", titles(&b));
@@ -530,8 +530,8 @@ fn a_room_that_was_left_goes_once_another_is_open() {
 fn numbers_of_rooms_stay_after_a_restart() {
     let mut b = Bench::cold(80, 24);
     for (n, name) in [(2, "ops"), (3, "news")] {
-        // Members of large rooms are not told.
-        told(&mut b, room(n, name, &[], 1, 1), |info| info.members = 50);
+        // The server does not list the members of large rooms.
+        describe(&mut b, room(n, name, &[], 1, 1), |info| info.members = 50);
     }
     b.ready(2);
     b.keys("alt+2");
@@ -539,9 +539,9 @@ fn numbers_of_rooms_stay_after_a_restart() {
     let memory = b.model.memory();
     let mut b = Bench::cold(80, 24);
     b.model.restore(memory);
-    told(&mut b, room(4, "new", &[], 1, 1), |info| info.members = 50);
-    told(&mut b, room(3, "news", &[], 1, 1), |info| info.members = 50);
-    told(&mut b, room(2, "ops", &[], 1, 1), |info| info.members = 50);
+    describe(&mut b, room(4, "new", &[], 1, 1), |info| info.members = 50);
+    describe(&mut b, room(3, "news", &[], 1, 1), |info| info.members = 50);
+    describe(&mut b, room(2, "ops", &[], 1, 1), |info| info.members = 50);
     b.ready(2);
     b.keys("alt+2");
     assert_eq!(b.model.current().unwrap().title, second);

@@ -71,7 +71,7 @@ fn chat_screen_at_80x24() {
 }
 
 #[test]
-fn the_members_of_a_room_stand_on_the_right_of_a_wide_screen() {
+fn the_members_of_a_room_are_on_the_right_of_a_wide_screen() {
     let mut b = busy(120, 14);
     let texts = |b: &Bench| b.screen().lines().nth(2).unwrap().to_owned();
     assert!(!b.screen().contains("MEMBERS"), "two people know each other: {}", b.screen());
@@ -109,7 +109,7 @@ fn too_small_says_so() {
 }
 
 #[test]
-fn the_first_screen_tells_what_can_be_done() {
+fn the_first_screen_shows_hints() {
     let mut b = Bench::cold(80, 12);
     let has = |b: &Bench, text: &str| assert!(b.screen().contains(text), "{text}: {}", b.screen());
     for text in ["Welcome, alice.", "Looking for a server", "/msg NAME TEXT", "F1 or /help"] {
@@ -139,7 +139,7 @@ fn status(b: &Bench) -> (String, Role) {
 }
 
 #[test]
-fn the_status_line_tells_how_the_connection_stands() {
+fn the_status_line_shows_the_state_of_the_connection() {
     let mut b = Bench::cold(100, 10);
     assert_eq!(status(&b), (format!(" Looking for a server{:>78}", "F1 help"), Role::Warning));
     b.ready(2);
@@ -168,7 +168,7 @@ fn watch(b: &mut Bench, seen: &mut Vec<String>, event: ClientEvent) {
 }
 
 #[test]
-fn without_a_majority_one_sentence_stands() {
+fn the_status_line_does_not_flicker_without_a_majority() {
     let mut b = Bench::new(100, 10, 0);
     let mut seen = Vec::new();
     let tries = |b: &mut Bench, seen: &mut Vec<String>, rounds: u64, last: bool| {

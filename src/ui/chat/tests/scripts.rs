@@ -116,7 +116,7 @@ fn a_message_written_offline_is_sent_later_and_says_so() {
 }
 
 #[test]
-fn a_name_that_nobody_has_brings_the_text_back() {
+fn an_unknown_name_returns_the_text_to_the_input() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("alt+1 /msg_carrol_hi enter");
     assert_eq!(b.sent(), ["hi"]);
@@ -327,7 +327,7 @@ fn tab_goes_to_the_oldest_unread_and_completes_what_is_written() {
 }
 
 #[test]
-fn a_text_that_is_too_long_goes_as_several() {
+fn a_text_that_is_too_long_is_sent_as_several_messages() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
     let line = "é".repeat(499);
@@ -339,7 +339,7 @@ fn a_text_that_is_too_long_goes_as_several() {
     assert!(b.screen().contains("│ 29.3 KB / 16 KB"), "{}", b.screen());
     for before in ["enter", "x enter"] {
         b.keys(before);
-        let asked = "the limit is 16 KB: Enter sends 2 messages, Tab one folded text";
+        let asked = "the limit is 16 KB: Enter sends 2 messages, Tab sends it folded";
         assert!(b.flash().contains(asked), "{}", b.flash());
         assert_eq!(b.sent(), Vec::<String>::new());
     }
@@ -352,7 +352,7 @@ fn a_text_that_is_too_long_goes_as_several() {
 }
 
 #[test]
-fn a_paste_that_nobody_could_edit_is_refused() {
+fn an_oversized_paste_is_refused() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n draft");
     b.msg(Msg::Paste("x".repeat(1_000_000)));

@@ -24,7 +24,7 @@ fn answer(b: &mut Bench, part: SearchPart) {
 }
 
 fn found(b: &mut Bench, runs: Vec<Run>) {
-    answer(b, SearchPart::Found { runs, back_to_ms: NOON - DAY_MS, searched: 1 });
+    answer(b, SearchPart::Found { runs, back_to_ms: START_MS - DAY_MS, searched: 1 });
 }
 
 /// The part of the screen to the right of the list of conversations.
@@ -57,7 +57,7 @@ fn results_fill_the_timeline_of_a_small_screen() {
             "",
         ]
     );
-    assert!(rows[20].contains(" 3 found yet, looking before 22 Nov … "), "{}", rows[20]);
+    assert!(rows[20].contains(" 3 found so far, searching before 22 Nov … "), "{}", rows[20]);
     assert_eq!(rows[23], "? disk");
     answer(&mut b, SearchPart::End { searched: 3, more: false });
     assert!(right(&b)[20].contains("─ 3 found ─"), "{}", b.screen());
@@ -114,7 +114,7 @@ fn a_closed_or_replaced_search_ends() {
     let part =
         SearchPart::Found { runs: vec![run(1, BOB, 1, &["old"])], back_to_ms: 0, searched: 1 };
     b.msg(Msg::Search(SearchMsg::Part { number: 1, part: Ok(part) }));
-    assert!(b.screen().contains("nothing found yet, looking …"), "{}", b.screen());
+    assert!(b.screen().contains("nothing found so far, searching …"), "{}", b.screen());
 }
 
 #[test]

@@ -256,7 +256,7 @@ fn every_size_can_be_drawn() {
 
 /// Sends hostile text through the real backend into a terminal: it is shown, and has no effect.
 #[test]
-fn a_real_terminal_stays_what_it_was() {
+fn hostile_text_has_no_effect_on_a_real_terminal() {
     use ratatui::backend::CrosstermBackend;
     use ratatui::{TerminalOptions, Viewport};
     let mut b = Bench::new(100, 60, 0);

@@ -19,7 +19,7 @@ fn with_three() -> Bench {
 }
 
 #[test]
-fn a_key_does_what_the_settings_say_and_the_help_tells() {
+fn a_remapped_key_works_and_appears_in_the_help() {
     let mut b = with_three();
     b.model.settings.keymap.set("ctrl-t", "next").unwrap();
     b.model.settings.keymap.set("ctrl-n", "").unwrap();
@@ -45,7 +45,7 @@ fn settings_that_are_read_again_apply_at_once() {
         ..Settings::default()
     };
     b.msg(Msg::Settings(Box::new(Ok(settings))));
-    assert_eq!(b.flash(), "The settings were read again");
+    assert_eq!(b.flash(), "Settings reloaded");
     for change in [Change::Theme(Some("light".into())), Change::Mouse(true)] {
         assert!(b.effects.contains(&Effect::Display(change.clone())), "{change:?}");
     }
@@ -76,7 +76,7 @@ fn the_switcher_finds_by_a_part_of_the_name() {
     b.keys("ctrl+g xy backspace backspace dav enter");
     assert_eq!((title(&b), b.text()), ("dave", ""));
     b.keys("/switch enter nobody enter");
-    assert_eq!(b.flash(), "Nobody is called nobody. /msg NAME writes to anybody");
+    assert_eq!(b.flash(), "No match for nobody. /msg NAME starts a conversation");
     b.keys("ctrl+g esc x");
     assert_eq!((title(&b), b.text()), ("dave", "x"));
 }
@@ -95,7 +95,7 @@ fn a_thousand_conversations_are_searched_at_once() {
 fn queued_messages_can_be_read_edited_and_withdrawn() {
     let mut b = with_three();
     b.keys("/queue enter");
-    assert!(b.flash().starts_with("No message waits"), "{}", b.flash());
+    assert!(b.flash().starts_with("No queued messages"), "{}", b.flash());
     b.queue(1, 1, "to bob");
     b.queue(2, 2, "to carol");
     b.after(3_600_000);

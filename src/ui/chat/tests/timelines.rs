@@ -39,7 +39,7 @@ fn serve(b: &mut Bench, asked: &mut Vec<(u64, u64)>) {
 }
 
 #[test]
-fn an_own_message_climbs_from_queued_to_read() {
+fn an_own_message_advances_from_queued_to_read() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
     b.queue(1, 1, "ladder");
@@ -70,7 +70,7 @@ fn an_own_message_climbs_from_queued_to_read() {
 }
 
 #[test]
-fn without_colour_letters_tell_the_states() {
+fn without_colour_letters_show_the_states() {
     let mut b = Bench::new(80, 24, 0);
     b.theme = Theme::choose(Some("mono"), |_| None).unwrap();
     b.keys("ctrl+n");
@@ -141,7 +141,7 @@ fn unread_counts_others_above_the_own_mark() {
 const READ_AFTER_MS: u64 = 1_500;
 
 #[test]
-fn read_is_told_only_when_somebody_sees_the_end() {
+fn read_is_reported_only_when_the_user_sees_the_end() {
     let mut b = Bench::new(80, 24, 0);
     b.say(1, BOB, 1, &["one"]);
     assert_eq!(marks(&b), [0u64; 0], "not open");
@@ -208,7 +208,7 @@ fn passing_by_is_not_reading() {
 }
 
 #[test]
-fn where_the_terminal_never_tells_a_recent_key_counts() {
+fn without_focus_events_a_recent_key_counts() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
     b.after(59_000);
@@ -353,7 +353,7 @@ fn scrolling_up_and_down_comes_back_to_the_same_rows() {
 }
 
 #[test]
-fn a_fail_over_is_one_line_and_nothing_a_person_said() {
+fn a_failover_is_one_notice_and_not_a_message() {
     let mut b = Bench::new(130, 24, 0);
     b.keys("ctrl+n");
     b.say(1, BOB, 1, &["before"]);
@@ -380,7 +380,7 @@ fn a_fail_over_is_one_line_and_nothing_a_person_said() {
 }
 
 #[test]
-fn the_end_of_a_lost_quorum_is_told() {
+fn a_regained_quorum_is_reported() {
     let mut b = Bench::new(100, 24, 0);
     b.keys("ctrl+n");
     b.cluster(Some(1), 8, 1);
@@ -405,7 +405,7 @@ fn a_flapping_cluster_does_not_fill_the_screen() {
 }
 
 #[test]
-fn nothing_is_said_about_the_first_login() {
+fn the_first_login_adds_no_notice() {
     let mut b = Bench::cold(80, 24);
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.ready(2);
@@ -416,7 +416,7 @@ fn nothing_is_said_about_the_first_login() {
 }
 
 #[test]
-fn conversations_that_are_told_before_the_login_ends_have_the_right_name() {
+fn conversations_that_arrive_during_the_login_have_the_right_name() {
     let mut b = Bench::cold(80, 24);
     b.cluster(Some(1), 3, 3);
     b.talk(1, &[ALICE, BOB], 2, 1);

@@ -4,7 +4,7 @@ use super::Painter;
 use crate::ui::chat::lines::MarkedLine;
 use crate::ui::chat::markdown::Mark;
 use crate::ui::chat::model::MessageState;
-use crate::ui::chat::timeline::{Head, Row, Trail};
+use crate::ui::chat::timeline::{Head, Row, Suffix};
 use crate::ui::paint;
 use crate::ui::theme::Role;
 use ratatui::buffer::Buffer;
@@ -14,7 +14,7 @@ use ratatui::style::{Modifier, Style};
 impl Painter<'_> {
     /// Draws a [`Row::Text`]. Its text begins after `indent` cells.
     pub(super) fn message(&self, buf: &mut Buffer, area: Rect, row: &Row, indent: u16) {
-        let Row::Text { head, text, mention, selected, trail } = row else { return };
+        let Row::Text { head, text, mention, selected, suffix } = row else { return };
         if let Some(head) = head {
             self.head(buf, area, head);
         }
@@ -32,12 +32,12 @@ impl Painter<'_> {
         }
         let x = self.line(buf, column, text, role);
         let gap = u16::from(!text.is_empty()) * 2;
-        let role = match trail {
+        let role = match suffix {
             _ if *selected => Role::Selected,
-            Trail::Failure(_) => Role::Error,
+            Suffix::Failure(_) => Role::Error,
             _ => Role::Dim,
         };
-        paint::put(buf, area, (x + gap, area.y), trail.text(), self.style(role));
+        paint::put(buf, area, (x + gap, area.y), suffix.text(), self.style(role));
     }
 
     /// Draws a line and returns the column after it.
@@ -64,7 +64,7 @@ impl Painter<'_> {
         }
         if mark.has(Mark::ITALIC) {
             let italic = style.add_modifier(Modifier::ITALIC);
-            // Only lines from the program may look like lines from the program.
+            // A user's text must never have the style of the program's own lines.
             let is_taken = italic == self.style(Role::System);
             style = if is_taken { style.add_modifier(Modifier::UNDERLINED) } else { italic };
         }

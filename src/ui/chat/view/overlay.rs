@@ -15,7 +15,7 @@ const WIDTH: u16 = 90;
 const WORDS: usize = 8;
 
 impl Painter<'_> {
-    /// Clears the screen except for a title and a foot, and returns the area between them.
+    /// Clears the screen except for a title and a footer, and returns the area between them.
     fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
         paint::fill(buf, area, self.style(Role::Text));
         let line = self.style(Role::Rule);
@@ -65,9 +65,11 @@ impl Painter<'_> {
             }
             ListKind::Members(_) => ("Enter writes to them, Esc closes", "Nobody"),
             ListKind::Switcher { .. } => {
-                ("Type a part of the name, Enter opens, Esc closes", "Nobody is called so")
+                ("Type a part of the name, Enter opens, Esc closes", "No match")
             }
-            ListKind::Waiting(_) => ("Enter edits, Delete withdraws, Esc closes", "Nothing waits"),
+            ListKind::Waiting(_) => {
+                ("Enter edits, Delete withdraws, Esc closes", "No queued messages")
+            }
         };
         let inner = self.overlay(buf, area, &list.title, foot);
         let Some(entries) = list.entries.as_ref().filter(|entries| !entries.is_empty()) else {

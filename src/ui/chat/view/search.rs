@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// Cells before the place and the author: the sign of the selected row, and the time.
+/// Cells before the conversation and the author, for the selection marker and the time.
 const BEFORE: u16 = 10;
 /// Hints on the query syntax, shown while there are no results.
 const HINTS: [&str; 5] = [
@@ -18,7 +18,7 @@ const HINTS: [&str; 5] = [
     "from:bob  in:#ops  after:2h  before:2026-12-01",
     "narrow the search, and work without words, too.",
     "",
-    "\"two words\" in quotes must stand next to each other.",
+    "\"two words\" in quotes are searched as a phrase.",
 ];
 
 impl Painter<'_> {
@@ -80,7 +80,7 @@ impl Painter<'_> {
         }
     }
 
-    /// The time of a message of today, else the day, or only the month of another year.
+    /// The time for a message from today, the day for one from this year, else year and month.
     fn day(&self, at_ms: u64) -> String {
         let local = |ms: u64| {
             let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
@@ -105,9 +105,9 @@ impl Painter<'_> {
         };
         match &search.progress {
             Progress::Nothing => String::new(),
-            Progress::Looking(0) => format!("{found} yet, looking …"),
+            Progress::Looking(0) => format!("{found} so far, searching …"),
             Progress::Looking(at_ms) => {
-                format!("{found} yet, looking before {} …", self.day(*at_ms))
+                format!("{found} so far, searching before {} …", self.day(*at_ms))
             }
             Progress::Done { more: false } => found,
             Progress::Done { more: true } => format!("{found}; there may be older ones"),

@@ -113,7 +113,7 @@ fn the_filter_is_for_nodes_and_for_the_timeline() {
 }
 
 #[test]
-fn frozen_is_frozen_while_answers_go_on() {
+fn a_frozen_screen_ignores_new_answers() {
     let mut model = healthy();
     press(&mut model, "f");
     let before = row(&model, 2);
@@ -141,7 +141,7 @@ fn a_change_shows_the_quorum_and_needs_the_name_typed() {
     model.admin = true;
     type_in(&mut model, "jX");
     let text = screen(&model, 80, 24);
-    assert!(text.contains("Remove n2 from the cluster for good"), "{text}");
+    assert!(text.contains("Remove n2 from the cluster permanently"), "{text}");
     assert!(text.contains("Quorum now:  2 of 3 needed, 3 live, can lose 1"), "{text}");
     assert!(text.contains("Quorum then: 2 of 2 needed, 2 live, can lose 0"), "{text}");
     assert_eq!(press(&mut model, "Enter"), [], "nothing is typed");
@@ -174,7 +174,7 @@ fn the_quorum_after_a_change() {
 }
 
 #[test]
-fn a_drained_node_can_only_be_taken_back_and_a_leader_does_not_take_over() {
+fn a_drained_node_offers_undrain_and_the_leader_no_transfer() {
     let mut model = healthy();
     model.admin = true;
     type_in(&mut model, "T");
@@ -189,7 +189,7 @@ fn a_drained_node_can_only_be_taken_back_and_a_leader_does_not_take_over() {
 #[test]
 fn the_recording_is_played_by_keys() {
     let mut model = busy();
-    for (key, play) in [("Space", Play::Toggle), ("←", Play::Back), ("→", Play::On)] {
+    for (key, play) in [("Space", Play::Toggle), ("←", Play::Back), ("→", Play::Forward)] {
         assert_eq!(press(&mut model, key), [Effect::Play(play)]);
     }
 }

@@ -2,10 +2,10 @@
 
 mod keys;
 mod links;
+mod recordings;
 mod rows;
 mod screens;
 mod shards;
-mod tapes;
 
 use super::model::ClusterView;
 use super::update::{Effect, Model, Msg, update};

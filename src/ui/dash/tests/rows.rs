@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::report::judge::Verdict;
-use crate::ui::dash::model::PASSING_MS;
+use crate::ui::dash::model::TRANSIENT_ROLE_MS;
 use crate::ui::dash::verdict;
 use crate::ui::theme::Role;
 
@@ -40,9 +40,9 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
         update(model, Msg::Now(begin + ms));
         row(model, 2).split_whitespace().nth(1).unwrap().to_owned()
     };
-    assert_eq!(role(&mut model, PASSING_MS / 2), "PRECANDIDATE");
-    assert_eq!(role(&mut model, PASSING_MS), "CANDIDATE", "though it answered as one");
-    assert_eq!(role(&mut model, 2 * PASSING_MS), "LEADER");
+    assert_eq!(role(&mut model, TRANSIENT_ROLE_MS / 2), "PRECANDIDATE");
+    assert_eq!(role(&mut model, TRANSIENT_ROLE_MS), "CANDIDATE", "though it answered as one");
+    assert_eq!(role(&mut model, 2 * TRANSIENT_ROLE_MS), "LEADER");
 
     // Everything happens between two answers.
     let mut model = healthy();
@@ -212,7 +212,7 @@ fn a_total_outage_shows_every_error() {
 }
 
 #[test]
-fn narrow_screens_keep_what_diagnoses() {
+fn narrow_screens_keep_the_diagnostic_columns() {
     let model = electing();
     let head = |width| {
         let text = screen(&model, width, 40);
@@ -234,7 +234,7 @@ fn narrow_screens_keep_what_diagnoses() {
 }
 
 #[test]
-fn where_not_all_nodes_fit_the_marked_one_is_in_sight() {
+fn the_marked_node_stays_visible_when_not_all_fit() {
     let mut model = Model::new((1..=9).map(address).collect(), NOW);
     update(&mut model, Msg::Poll(NOW));
     for node_id in 1..=9 {
@@ -293,7 +293,7 @@ fn every_size_is_drawn_and_hostile_names_stay_text() {
 }
 
 #[test]
-fn colours_tell_roles_but_never_alone() {
+fn roles_are_never_shown_by_colour_alone() {
     let theme = Theme::choose(Some("dark"), |_| None).unwrap();
     let model = electing();
     let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();

@@ -9,7 +9,7 @@ use crate::ui::dash::update::Play;
 use crate::ui::dash::verdict;
 
 /// Ten seconds of three nodes; n1 dies after five, n2 leads from the eighth on.
-fn tape() -> Vec<Round> {
+fn recording() -> Vec<Round> {
     let round = |second: u64| {
         let (mut rows, at_ms) = (Vec::new(), NOW + second * 1000);
         for node_id in 1..=3 {
@@ -36,20 +36,20 @@ fn tape() -> Vec<Round> {
     (0..10).map(round).collect()
 }
 
-fn text(tape: &[Round]) -> String {
-    tape.iter().map(|round| format!("{}\n", write(round, Verdict::Healthy))).collect()
+fn text(recording: &[Round]) -> String {
+    recording.iter().map(|round| format!("{}\n", write(round, Verdict::Healthy))).collect()
 }
 
 #[test]
 fn a_recording_round_trips() {
-    let tape = tape();
-    assert_eq!(read_all(&text(&tape)).unwrap(), tape);
-    assert!(text(&tape).lines().all(|line| line.contains("\"verdict\":\"healthy\"")));
+    let recording = recording();
+    assert_eq!(read_all(&text(&recording)).unwrap(), recording);
+    assert!(text(&recording).lines().all(|line| line.contains("\"verdict\":\"healthy\"")));
 }
 
 #[test]
 fn a_damaged_line_is_named_by_its_number() {
-    let good = text(&tape());
+    let good = text(&recording());
     let lines: Vec<_> = good.lines().collect();
     let cut = lines[2].split_at(lines[2].len() / 2).0;
     let flipped = lines[2].replacen("\"status\":\"", "\"status\":\"zz", 1);
@@ -68,7 +68,7 @@ fn a_damaged_line_is_named_by_its_number() {
 
 #[test]
 fn a_recording_plays_with_its_own_time() {
-    let mut player = Player::new(tape());
+    let mut player = Player::new(recording());
     let mut model = player.model();
     player.tick(&mut model, 100);
     assert_eq!(verdict(&model), Verdict::Healthy);
@@ -87,8 +87,8 @@ fn a_recording_plays_with_its_own_time() {
 }
 
 #[test]
-fn steps_go_on_and_back() {
-    let mut player = Player::new(tape());
+fn the_player_steps_forward_and_back() {
+    let mut player = Player::new(recording());
     let mut model = player.model();
     player.finish(&mut model);
     let below = |model: &Model| screen(model, 120, 40).lines().skip(1).collect::<String>();
@@ -98,14 +98,14 @@ fn steps_go_on_and_back() {
     }
     assert_eq!(verdict(&model), Verdict::Electing);
     for _ in 0..3 {
-        player.play(&mut model, Play::On);
+        player.play(&mut model, Play::Forward);
     }
     assert_eq!(below(&model), end);
     for _ in 0..20 {
         player.play(&mut model, Play::Back);
     }
     assert_eq!(verdict(&model), Verdict::Unreachable, "before the first round");
-    player.play(&mut model, Play::On);
+    player.play(&mut model, Play::Forward);
     player.play(&mut model, Play::Toggle);
     player.tick(&mut model, 5000);
     assert_eq!(verdict(&model), Verdict::Electing, "it goes on from there");
@@ -115,7 +115,7 @@ fn steps_go_on_and_back() {
 fn rewinding_a_long_recording_gives_the_same_states() {
     let long: Vec<Round> = (0..300)
         .map(|n| {
-            let mut round = tape()[usize::from(n % 2 == 1) * 9].clone();
+            let mut round = recording()[usize::from(n % 2 == 1) * 9].clone();
             round.at_ms = NOW + n * 500;
             round
         })
@@ -124,7 +124,7 @@ fn rewinding_a_long_recording_gives_the_same_states() {
     let mut model = player.model();
     let mut seen = Vec::new();
     for _ in 0..300 {
-        player.play(&mut model, Play::On);
+        player.play(&mut model, Play::Forward);
         seen.push(screen(&model, 80, 24));
     }
     for n in (250..299).rev() {
