@@ -15,23 +15,23 @@ pub(super) const NETWORKS: usize = 64;
 /// A token bucket.
 #[derive(Clone, Copy, Debug)]
 struct Bucket {
-    most: u32,
+    capacity: u32,
     left: u32,
     filled_at: Instant,
 }
 
 impl Bucket {
-    const fn new(most: u32, now: Instant) -> Self {
-        Self { most, left: most, filled_at: now }
+    const fn new(capacity: u32, now: Instant) -> Self {
+        Self { capacity, left: capacity, filled_at: now }
     }
 
     fn fill(&mut self, now: Instant) {
         let passed = now.saturating_duration_since(self.filled_at).as_nanos();
         let second = Duration::from_secs(1).as_nanos();
-        let more = passed * u128::from(self.most) / second;
+        let more = passed * u128::from(self.capacity) / second;
         if more > 0 {
-            let more = u32::try_from(more).unwrap_or(self.most);
-            self.left = self.left.saturating_add(more).min(self.most);
+            let more = u32::try_from(more).unwrap_or(self.capacity);
+            self.left = self.left.saturating_add(more).min(self.capacity);
             self.filled_at = now;
         }
     }
@@ -42,13 +42,13 @@ impl Bucket {
 pub(super) struct Allowance {
     all: Bucket,
     /// By the first three octets of the address; at most [`NETWORKS`].
-    each: Vec<([u8; 3], Bucket)>,
+    networks: Vec<([u8; 3], Bucket)>,
 }
 
 impl Allowance {
     #[must_use]
     pub(super) const fn new(now: Instant) -> Self {
-        Self { all: Bucket::new(ANSWERS_PER_SECOND, now), each: Vec::new() }
+        Self { all: Bucket::new(ANSWERS_PER_SECOND, now), networks: Vec::new() }
     }
 
     /// Returns whether an answer may go to this address, and counts it if so.
@@ -71,22 +71,23 @@ impl Allowance {
     fn network(&mut self, to: Ipv4Addr, now: Instant) -> Option<&mut Bucket> {
         let [a, b, c, _] = to.octets();
         let key = [a, b, c];
-        let known = self.each.iter().position(|(network, _)| *network == key);
+        let known = self.networks.iter().position(|(network, _)| *network == key);
         let at = known.unwrap_or_else(|| {
             let fresh = (key, Bucket::new(ANSWERS_PER_NETWORK, now));
-            if self.each.len() < NETWORKS {
-                self.each.push(fresh);
-                return self.each.len() - 1;
+            if self.networks.len() < NETWORKS {
+                self.networks.push(fresh);
+                return self.networks.len() - 1;
             }
-            self.each.iter_mut().for_each(|(_, bucket)| bucket.fill(now));
-            let rich = self.each.iter().enumerate().max_by_key(|(_, (_, bucket))| bucket.left);
-            let at = rich.map_or(0, |(at, _)| at);
-            if let Some(place) = self.each.get_mut(at) {
+            self.networks.iter_mut().for_each(|(_, bucket)| bucket.fill(now));
+            let fullest =
+                self.networks.iter().enumerate().max_by_key(|(_, (_, bucket))| bucket.left);
+            let at = fullest.map_or(0, |(at, _)| at);
+            if let Some(place) = self.networks.get_mut(at) {
                 *place = fresh;
             }
             at
         });
-        let (_, bucket) = self.each.get_mut(at)?;
+        let (_, bucket) = self.networks.get_mut(at)?;
         bucket.fill(now);
         Some(bucket)
     }
@@ -106,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_from_one_network_leaves_the_others_theirs() {
+    fn a_flood_from_one_network_does_not_starve_the_others() {
         let now = Instant::now();
         let mut allowance = Allowance::new(now);
         assert_eq!(given(&mut allowance, [10, 0, 0, 1], 9_000, now), ANSWERS_PER_NETWORK);
@@ -123,7 +124,7 @@ mod tests {
         let all: u32 =
             (0..100_000u32).map(|n| given(&mut allowance, n.to_be_bytes(), 1, now)).sum();
         assert_eq!(all, ANSWERS_PER_SECOND);
-        assert!(allowance.each.len() <= NETWORKS);
+        assert!(allowance.networks.len() <= NETWORKS);
     }
 
     /// With no more networks than are tracked, each one stays within its limit.

@@ -22,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Lower ports belong to system services.
 const FIRST_UNPRIVILEGED: u16 = 1024;
 /// Delay before another attempt to open the socket.
-const REOPEN: Duration = Duration::from_secs(1);
+const REOPEN_DELAY: Duration = Duration::from_secs(1);
 
 /// The content of the answer.
 #[derive(Clone)]
@@ -43,11 +43,11 @@ pub(crate) struct Announcement {
 /// because a broadcast reaches every socket that is bound to it.
 pub(crate) async fn run(
     port: u16,
-    told: impl Fn() -> Option<Announcement> + Send + Sync,
+    announcement: impl Fn() -> Option<Announcement> + Send + Sync,
     shutdown: CancellationToken,
 ) {
-    let mut look = tokio::time::interval(POLL_INTERVAL);
-    look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut poll_timer = tokio::time::interval(POLL_INTERVAL);
+    poll_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut allowance = Allowance::new(Instant::now());
     let mut socket: Option<UdpSocket> = None;
     let mut reopen_at = Instant::now();
@@ -61,11 +61,11 @@ pub(crate) async fn run(
         };
         let asked = tokio::select! {
             () = shutdown.cancelled() => return,
-            _ = look.tick() => None,
+            _ = poll_timer.tick() => None,
             asked = asked => Some(asked),
         };
         let now = Instant::now();
-        let Some(told) = told() else {
+        let Some(announcement) = announcement() else {
             socket = None;
             continue;
         };
@@ -74,7 +74,7 @@ pub(crate) async fn run(
                 Ok(open) => socket = Some(open),
                 Err(why) => {
                     tracing::warn!(event = "discovery.closed", port, %why, "cannot listen");
-                    reopen_at = now + REOPEN;
+                    reopen_at = now + REOPEN_DELAY;
                 }
             }
         }
@@ -84,7 +84,7 @@ pub(crate) async fn run(
             && let Ok(question) = decode_question(datagram)
             // Checked before signing, which is expensive.
             && allowance.take(*from.ip(), now)
-            && let Some(answer) = reply(&question, datagram.len(), told)
+            && let Some(answer) = reply(&question, datagram.len(), announcement)
             && let Err(why) = socket.send_to(&answer, from).await
         {
             tracing::debug!(event = "discovery.unsent", %why, "cannot send a discovery answer");
@@ -93,19 +93,19 @@ pub(crate) async fn run(
 }
 
 /// The answer to a question of `length` bytes, never longer than that.
-fn reply(question: &Question, length: usize, told: Announcement) -> Option<Bytes> {
+fn reply(question: &Question, length: usize, announcement: Announcement) -> Option<Bytes> {
     let nonce = question.nonce;
     let answer = Answer {
         version: wire::VERSION,
         nonce,
-        cluster_name: told.cluster_name,
-        cluster: told.cluster,
-        generation: told.generation,
-        leader: told.leader,
-        members: told.members,
+        cluster_name: announcement.cluster_name,
+        cluster: announcement.cluster,
+        generation: announcement.generation,
+        leader: announcement.leader,
+        members: announcement.members,
         signer: None,
     };
-    let hint = told.keys.as_ref().map(|keys| &keys.hint);
+    let hint = announcement.keys.as_ref().map(|keys| &keys.hint);
     encode_answer(&answer, length.min(limits::QUESTION_BYTES), hint).ok()
 }
 
@@ -134,7 +134,7 @@ mod tests {
     use crate::wire::random;
     use rand::Rng;
 
-    fn told(rng: &mut rand::rngs::StdRng) -> Announcement {
+    fn announcement(rng: &mut rand::rngs::StdRng) -> Announcement {
         let members = rng.random_range(0..20);
         Announcement {
             cluster_name: random::text(rng),
@@ -157,12 +157,12 @@ mod tests {
     /// Answers, damaged questions and noise get no answer, and no answer is longer than its
     /// question.
     #[test]
-    fn only_questions_are_answered_and_never_at_length() {
+    fn only_questions_are_answered_and_never_with_more_bytes() {
         seeds(500, |rng| {
             let purpose = if rng.random() { Purpose::Client } else { Purpose::Cluster };
             let question = encode_question(&Question { version: 1, nonce: rng.random(), purpose });
             let asked = decode_question(&question).expect("a question");
-            let answer = reply(&asked, question.len(), told(rng)).expect("an answer to it");
+            let answer = reply(&asked, question.len(), announcement(rng)).expect("an answer to it");
             assert!(answer.len() <= question.len(), "{} bytes", answer.len());
             assert_eq!(decode_answer(&answer, None).unwrap().nonce, asked.nonce);
             let mut padded = answer.to_vec();
@@ -170,7 +170,7 @@ mod tests {
             let half = &question[..rng.random_range(0..question.len())];
             for other in [&answer, &padded[..], half, &random::blob(rng, 2048)] {
                 let taken = decode_question(other);
-                assert!(taken.is_err(), "taken for a question: {taken:?}");
+                assert!(taken.is_err(), "decoded as a question: {taken:?}");
             }
         });
     }

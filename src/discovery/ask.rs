@@ -11,9 +11,9 @@ use tokio::time::{Instant, interval_at, timeout_at};
 /// Reaches all servers on this machine only.
 const THIS_MACHINE: Ipv4Addr = Ipv4Addr::new(127, 255, 255, 255);
 /// How often the question is repeated: datagrams get lost, and a leader may be elected meanwhile.
-const REPEAT: Duration = Duration::from_millis(150);
+const REPEAT_INTERVAL: Duration = Duration::from_millis(150);
 /// Maximum number of answers kept; far more than a network has clusters.
-const ANSWERS: usize = 64;
+const MAX_ANSWERS: usize = 64;
 
 /// How long to listen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +73,7 @@ pub(crate) async fn ask(
     let question = encode_question(&Question { version: wire::VERSION, nonce, purpose });
     let begin = Instant::now();
     let mut deadline = begin + time_limit.silence;
-    let mut again = interval_at(begin + REPEAT, REPEAT);
+    let mut again = interval_at(begin + REPEAT_INTERVAL, REPEAT_INTERVAL);
     let mut answers: Vec<Answer> = Vec::new();
     send_all(&socket, &question, targets).await?;
     loop {
@@ -96,7 +96,7 @@ pub(crate) async fn ask(
                         answers.push(answer);
                         return Ok(answers);
                     }
-                    AnswerUse::Keep if answers.iter().any(same) || answers.len() >= ANSWERS => {
+                    AnswerUse::Keep if answers.iter().any(same) || answers.len() >= MAX_ANSWERS => {
                         continue;
                     }
                     AnswerUse::Keep => answers.push(answer),

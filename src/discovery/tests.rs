@@ -18,7 +18,7 @@ fn free_port() -> u16 {
     socket.local_addr().unwrap().port()
 }
 
-fn told(cluster: u8, node_id: u32) -> Announcement {
+fn announcement(cluster: u8, node_id: u32) -> Announcement {
     let server = |node_id| ServerAddress {
         seat: node_id,
         host: "127.0.0.1".into(),
@@ -53,7 +53,7 @@ impl Drop for Server {
 fn server(port: u16, cluster: u8, node_id: u32, leads: bool) -> Server {
     let server = Server { leads: Arc::new(leads.into()), stop: CancellationToken::new() };
     let leads = server.leads.clone();
-    let say = move || leads.load(Ordering::SeqCst).then(|| told(cluster, node_id));
+    let say = move || leads.load(Ordering::SeqCst).then(|| announcement(cluster, node_id));
     tokio::spawn(answer::run(port, say, server.stop.clone()));
     server
 }

@@ -30,29 +30,32 @@ pub(super) fn peer_addresses<'a>(
 }
 
 /// Warnings by node ID: the membership has another address than the server itself announces or
-/// `nodes.conf` has. `said` holds what connected servers announce.
+/// `nodes.conf` has. `announced` holds what connected servers announce.
 pub(super) fn address_differences<'a>(
     own: u32,
     members: impl Iterator<Item = (&'a u64, &'a Member)>,
     configured: &[NodeConfig],
-    said: &BTreeMap<u32, ServerAddress>,
+    announced: &BTreeMap<u32, ServerAddress>,
 ) -> BTreeMap<u32, String> {
     // The newest member with each node ID.
     let members: BTreeMap<u32, &Member> =
         members.map(|(id, node)| (node_id_of(*id), node)).collect();
     let known = members.into_iter().filter(|(node_id, node)| *node_id > 0 && !node.host.is_empty());
     let difference = |(node_id, node): (u32, &Member)| {
-        let noted = place(&node.host, node.peer);
+        let recorded = place(&node.host, node.peer);
         let correct = |host: &str| format!("`rustchat member address {node_id} {host}`");
-        let word = said.get(&node_id).filter(|word| node_id != own && !word.host.is_empty());
-        if let Some(word) = word.filter(|word| (&word.host, word.peer) != (&node.host, node.peer)) {
-            let now = place(&word.host, word.peer);
+        let claimed =
+            announced.get(&node_id).filter(|claimed| node_id != own && !claimed.host.is_empty());
+        if let Some(claimed) =
+            claimed.filter(|claimed| (&claimed.host, claimed.peer) != (&node.host, node.peer))
+        {
+            let now = place(&claimed.host, claimed.peer);
             return Some((
                 node_id,
                 format!(
                     "server {node_id} announces the address {now}, but the cluster's membership has \
-                     {noted}: if it has moved, run {}",
-                    correct(&word.host)
+                     {recorded}: if it has moved, run {}",
+                    correct(&claimed.host)
                 ),
             ));
         }
@@ -64,13 +67,13 @@ pub(super) fn address_differences<'a>(
         let text = if node_id == own {
             format!(
                 "this server is at {there} in its nodes.conf, but the cluster's membership has \
-                 {noted}: if it has moved, run {}",
+                 {recorded}: if it has moved, run {}",
                 correct(&file.host)
             )
         } else {
             format!(
-                "server {node_id} is at {noted} in the cluster's membership, which is used, but at \
-                 {there} in nodes.conf: correct that file, or, if it is right, run {}",
+                "server {node_id} is at {recorded} in the cluster's membership, which is used, but \
+                 at {there} in nodes.conf: correct that file, or, if it is right, run {}",
                 correct(&file.host)
             )
         };
@@ -80,11 +83,11 @@ pub(super) fn address_differences<'a>(
 }
 
 /// Logs each warning once.
-pub(super) fn log_differences(told: &mut BTreeSet<String>, differences: BTreeMap<u32, String>) {
+pub(super) fn log_differences(logged: &mut BTreeSet<String>, differences: BTreeMap<u32, String>) {
     for (node_id, text) in differences {
-        if !told.contains(&text) {
+        if !logged.contains(&text) {
             tracing::warn!(seat = node_id, "{text}");
-            told.insert(text);
+            logged.insert(text);
         }
     }
 }
@@ -104,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn the_log_is_believed_before_the_file_and_the_newest_member_first() {
+    fn addresses_of_the_newest_member_come_first_and_nodes_conf_last() {
         let members = BTreeMap::from([member(2, "old"), member(1002, "new"), member(1, "one")]);
         let all =
             peer_addresses(members.iter(), &[node(1, "one"), node(2, "file"), node(3, "three")]);
@@ -116,18 +119,18 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_names_the_command_that_ends_it() {
+    fn an_address_warning_names_the_command_that_fixes_it() {
         let members = BTreeMap::from([member(1, "a"), member(2, "b"), member(3, "c")]);
         let file = [node(1, "a"), node(2, "b2"), node(3, "c2")];
-        let told = |own, said| address_differences(own, members.iter(), &file, &said);
+        let warnings = |own, announced| address_differences(own, members.iter(), &file, &announced);
         let none = BTreeMap::new;
-        let node_ids = |told: BTreeMap<u32, String>| told.into_keys().collect::<Vec<_>>();
-        assert_eq!(node_ids(told(1, none())), [2, 3]);
-        assert!(told(1, none())[&2].contains("correct that file"));
-        assert!(told(2, none())[&2].contains("this server is at b2:7201 in its nodes.conf"));
-        let word = ServerAddress { seat: 3, host: "c3".into(), peer: 7201, client: 0 };
-        let said = told(1, BTreeMap::from([(3, word)]));
-        assert!(said[&3].contains("announces the address c3:7201"), "{said:?}");
-        assert!(said[&3].contains("`rustchat member address 3 c3`"), "{said:?}");
+        let node_ids = |warnings: BTreeMap<u32, String>| warnings.into_keys().collect::<Vec<_>>();
+        assert_eq!(node_ids(warnings(1, none())), [2, 3]);
+        assert!(warnings(1, none())[&2].contains("correct that file"));
+        assert!(warnings(2, none())[&2].contains("this server is at b2:7201 in its nodes.conf"));
+        let claimed = ServerAddress { seat: 3, host: "c3".into(), peer: 7201, client: 0 };
+        let found = warnings(1, BTreeMap::from([(3, claimed)]));
+        assert!(found[&3].contains("announces the address c3:7201"), "{found:?}");
+        assert!(found[&3].contains("`rustchat member address 3 c3`"), "{found:?}");
     }
 }

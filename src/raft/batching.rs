@@ -242,14 +242,14 @@ async fn wait_for_own_entry(ctx: &NodeContext) {
 /// Discards the result, because submitters watch what is applied. It is dropped when the entry is
 /// applied or has failed, which releases the in-flight permit and records the commit time.
 pub(super) struct ProposalResponder<T> {
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
     _running: Measurement,
     result: PhantomData<fn(T)>,
 }
 
 impl<T> ProposalResponder<T> {
-    fn new(place: OwnedSemaphorePermit, running: Measurement) -> Self {
-        Self { _place: place, _running: running, result: PhantomData }
+    fn new(permit: OwnedSemaphorePermit, running: Measurement) -> Self {
+        Self { _permit: permit, _running: running, result: PhantomData }
     }
 }
 
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_leader_that_does_not_know_it_yet_is_asked_again() {
+    async fn forwarding_is_retried_until_the_new_leader_accepts() {
         let mut asked = 0;
         let ask = || {
             asked += 1;

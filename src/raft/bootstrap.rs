@@ -151,11 +151,14 @@ mod tests {
         let knows = RaftConfig { founders: Founders::Nobody, ..config(3) };
         assert!(!may_found(&knows, &peers(&knows, &[2, 3])));
         let others = config(3);
-        assert!(!may_found(&others, &peers(&knows, &[2])), "nor do others with one that knows");
+        assert!(
+            !may_found(&others, &peers(&knows, &[2])),
+            "nor with a server that knows that it exists"
+        );
     }
 
     #[test]
-    fn every_founder_writes_the_same() {
+    fn every_founder_writes_the_same_membership() {
         let other = RaftConfig { node_id: 3, raft_id: 3, incarnation: [3; 16], ..config(3) };
         assert_eq!(first_membership(&config(3)), first_membership(&other));
         assert_eq!(digest(&config(3)), digest(&other));

@@ -146,9 +146,10 @@ pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
             continue;
         }
         let Some(raft) = ctx.raft() else { continue };
-        let heir = leader_transfer::next_leader(&ctx, raft, &BTreeSet::new());
-        let heir = heir.filter(|id| ctx.conditions.room_of(node_id_of(*id)) == DiskRoom::Enough);
-        let Some(to) = heir else { continue };
+        let successor = leader_transfer::next_leader(&ctx, raft, &BTreeSet::new());
+        let successor =
+            successor.filter(|id| ctx.conditions.room_of(node_id_of(*id)) == DiskRoom::Enough);
+        let Some(to) = successor else { continue };
         tracing::warn!(to = node_id_of(to), "the disk is nearly full: transferring leadership");
         if !leader_transfer::transfer_to(&ctx, raft, to).await {
             tokio::time::sleep(RETRY_INTERVAL).await;

@@ -327,7 +327,7 @@ impl NodeContext {
 
     /// Warnings for the administrator, by node ID, about servers whose address in the membership is
     /// not the one that they announce or that `nodes.conf` has.
-    pub(super) fn misplaced(&self) -> BTreeMap<u32, String> {
+    pub(super) fn address_warnings(&self) -> BTreeMap<u32, String> {
         let Some(membership) = self.membership() else { return BTreeMap::new() };
         let (own, nodes) = (self.config.node_id, &self.config.nodes);
         addresses::address_differences(own, membership.nodes(), nodes, &self.reported_addresses())
@@ -362,10 +362,10 @@ impl NodeContext {
     /// Remembers the first data directory seen under each Raft ID: only that one can hold the votes
     /// and entries acknowledged under the ID. Kept in memory only.
     pub(super) fn note_peers<'a>(&self, peers: impl Iterator<Item = &'a PeerHello>) {
-        let mut met = self.seen_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen_peers.lock().unwrap_or_else(PoisonError::into_inner);
         for hello in peers.filter(|hello| !hello.rejoin) {
             let new = SeenPeer { raft_id: hello.raft_id, incarnation: hello.incarnation };
-            let known = met.entry(hello.node_id).or_insert(new);
+            let known = seen.entry(hello.node_id).or_insert(new);
             if known.raft_id < new.raft_id {
                 *known = new;
             }
@@ -374,9 +374,9 @@ impl NodeContext {
 
     /// The incarnation of the data directory that was seen under a Raft ID.
     pub(super) fn seen_peers(&self, raft_id: u64) -> Option<[u8; 16]> {
-        let met = self.seen_peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let met = met.get(&node_id_of(raft_id)).filter(|met| met.raft_id == raft_id)?;
-        Some(met.incarnation)
+        let seen = self.seen_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let seen = seen.get(&node_id_of(raft_id)).filter(|seen| seen.raft_id == raft_id)?;
+        Some(seen.incarnation)
     }
 
     /// The format that every connected server must support: that of the state, or the next one if

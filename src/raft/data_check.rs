@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn servers_that_doubt_their_data_too_do_not_outvote_one_that_knows() {
+    fn servers_with_doubted_data_do_not_outvote_one_with_trusted_data() {
         let (old, new) = (ClusterId([1; 16]), ClusterId([2; 16]));
         let hello = |cluster, pristine| PeerHello { cluster, pristine, ..PeerHello::default() };
         let judged =

@@ -14,7 +14,7 @@ const JITTER: Duration = Duration::from_millis(10);
 pub(super) const RETRY: Duration = Duration::from_millis(250);
 /// Lost elections double [`RETRY`] up to this many times, because elections take longer on slow
 /// disks.
-const DOUBLED: u32 = 3;
+const MAX_DOUBLINGS: u32 = 3;
 
 /// The facts that decide whether to campaign.
 #[derive(Clone, Debug, Default)]
@@ -95,7 +95,7 @@ impl Elections {
         let again = RETRY + RETRY.mul_f64(chance);
         if let Some((_, candidate)) = just_voted {
             self.rounds += u32::from(candidate == view.me);
-            let lost = self.rounds.saturating_sub(1).min(DOUBLED);
+            let lost = self.rounds.saturating_sub(1).min(MAX_DOUBLINGS);
             self.next = Some(now + again * (1 << lost));
         }
         let first = if alone { now } else { now + STAGGER * view.rank() + JITTER.mul_f64(chance) };
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drained_node_leaves_it_to_the_others_for_a_while() {
+    fn a_drained_node_does_not_campaign_for_a_while() {
         let (mut elections, now) = (Elections::default(), Instant::now());
         let drained = ElectionView { drained: true, ..view(&[1, 2, 3]) };
         assert_eq!(
@@ -157,7 +157,11 @@ mod tests {
         assert_eq!(elections.on_view(&voted, now + RETRY, 0.0), [ElectionStep::Elect]);
         let next = ElectionView { voted: Some((3, 2)), ..view(&[1, 2, 3]) };
         let later = now + 2 * RETRY;
-        assert_eq!(elections.on_view(&next, later, 0.0), [], "another candidate, as long again");
+        assert_eq!(
+            elections.on_view(&next, later, 0.0),
+            [],
+            "it waits as long for another candidate"
+        );
         assert_eq!(elections.on_view(&next, later + RETRY, 0.0), [ElectionStep::Elect]);
     }
 
@@ -180,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_majority_nothing_is_asked_and_the_third_brings_an_election() {
+    fn an_election_starts_only_once_a_majority_is_connected() {
         let mut elections = Elections::default();
         let start = Instant::now();
         for ms in 0..20_000 {

@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 /// The files for ordinary events and for the details of elections.
 const NAMES: [&str; 2] = ["events", "votes"];
 /// How many events may wait to be written. Further ones are dropped.
-const WAITING: usize = 1024;
+const QUEUE_LENGTH: usize = 1024;
 /// How long an orderly shutdown waits for the last events.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -27,9 +27,9 @@ pub(super) struct EventFiles {
 #[derive(Debug)]
 enum Write {
     /// Append a line to the file with this index.
-    Line(usize, String),
+    Append(usize, String),
     /// Answer when everything before it is written.
-    Tell(oneshot::Sender<()>),
+    Flush(oneshot::Sender<()>),
 }
 
 /// An event as it is stored.
@@ -109,7 +109,7 @@ impl EventFiles {
 
     /// Starts the thread that appends to the files in `dir`; `None` if it cannot be spawned.
     pub(super) fn open(dir: &Path) -> Option<Self> {
-        let (writes, queue) = sync_channel(WAITING);
+        let (writes, queue) = sync_channel(QUEUE_LENGTH);
         let dir = dir.to_path_buf();
         let thread = std::thread::Builder::new().name("events".to_owned());
         thread.spawn(move || write_all(&dir, &queue)).ok()?;
@@ -121,15 +121,15 @@ impl EventFiles {
         let file = usize::from(event.kind.is_detail());
         if let Ok(line) = serde_json::to_string(&EventLine::from(event)) {
             // A stalled disk must not delay an election.
-            drop(self.writes.try_send(Write::Line(file, line)));
+            drop(self.writes.try_send(Write::Append(file, line)));
         }
     }
 
     /// Waits until everything queued is written, up to a timeout.
     pub(super) async fn written(&self) {
-        let (tell, told) = oneshot::channel();
-        if self.writes.try_send(Write::Tell(tell)).is_ok() {
-            drop(tokio::time::timeout(CLOSE_TIMEOUT, told).await);
+        let (reply_tx, reply_rx) = oneshot::channel();
+        if self.writes.try_send(Write::Flush(reply_tx)).is_ok() {
+            drop(tokio::time::timeout(CLOSE_TIMEOUT, reply_rx).await);
         }
     }
 }
@@ -151,7 +151,7 @@ fn write_all(dir: &Path, queue: &Receiver<Write>) {
     let mut failed = false;
     while let Ok(write) = queue.recv() {
         match write {
-            Write::Line(file, line) => {
+            Write::Append(file, line) => {
                 let written = append(dir, NAMES[file], &mut files[file], &line);
                 if let Err(error) = written.as_ref().map_err(|error| (!failed).then_some(error)) {
                     files[file] = None;
@@ -163,7 +163,7 @@ fn write_all(dir: &Path, queue: &Receiver<Write>) {
                 failed = written.is_err();
             }
             // The receiver may have given up.
-            Write::Tell(tell) => drop(tell.send(())),
+            Write::Flush(reply_tx) => drop(reply_tx.send(())),
         }
     }
 }
@@ -216,7 +216,7 @@ mod tests {
         let count = 3 * limits::EVENTS_FILE / 1000;
         for id in 1..=count {
             files.write(&event(id, id));
-            if id % (WAITING as u64 / 2) == 0 {
+            if id % (QUEUE_LENGTH as u64 / 2) == 0 {
                 files.written().await;
             }
         }

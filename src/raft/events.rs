@@ -265,13 +265,13 @@ mod tests {
         }
         let all = events.all();
         assert_eq!(all.len(), limits::EVENTS + 1);
-        assert_eq!(all[0].kind, EventKind::Elected, "details push out nothing but details");
+        assert_eq!(all[0].kind, EventKind::Elected, "details evict only details");
         assert_eq!(all.last().map(|e| e.term), Some(last));
         assert!(all.iter().zip(&all[1..]).all(|(a, b)| a.id < b.id), "ids rise");
     }
 
     #[test]
-    fn the_newest_are_told_first_and_the_rest_in_pages() {
+    fn events_are_returned_in_pages_and_the_newest_by_default() {
         let events = Events::default();
         for term in 0..3 * limits::EVENTS_PAGE as u64 / 2 {
             events.note(EventBuilder::new(term, EventKind::Timeout));
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_campaign_is_told_once_and_counted_once() {
+    fn a_campaign_is_recorded_once_and_counted_once() {
         let events = Events::default();
         events.campaign(5, Cause::ConnectionLost, "");
         events.campaign(5, Cause::Timeout, "");

@@ -172,14 +172,14 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
     let own = ctx.config.node_id;
     let others = || ctx.nodes().into_iter().filter(|node| node.node_id != own).collect::<Vec<_>>();
     let mut known = others();
-    let mut told = BTreeSet::new();
+    let mut logged = BTreeSet::new();
     loop {
         // Peers are remembered only once there is a membership. Before that a server has
         // acknowledged nothing, and may come back with another data directory.
         let membership = *metrics.borrow_watched().membership_config.log_id();
         if membership.is_some() {
             ctx.note_peers(peers.borrow_and_update().values());
-            addresses::log_differences(&mut told, ctx.misplaced());
+            addresses::log_differences(&mut logged, ctx.address_warnings());
         }
         if membership != before {
             before = membership;

@@ -49,7 +49,7 @@ enum NoReply {
     Malformed(WireError),
     Stopped,
     /// Another process may own the data by now, so this one must not answer.
-    Taken,
+    NotOwner,
 }
 
 impl From<WireError> for NoReply {
@@ -237,7 +237,7 @@ impl Inbound {
     /// Handles a request. There is an answer only if this process still owns the data.
     async fn answer(&self, from: u32, kind: MessageKind, payload: Bytes) -> Reply {
         let answer = self.dispatch(from, kind, payload).await?;
-        if self.ctx.store.holds() { Ok(answer) } else { Err(NoReply::Taken) }
+        if self.ctx.store.holds() { Ok(answer) } else { Err(NoReply::NotOwner) }
     }
 
     async fn dispatch(&self, from: u32, kind: MessageKind, payload: Bytes) -> Reply {
@@ -288,7 +288,7 @@ impl Handler for Inbound {
                 tracing::warn!(from, ?kind, %error, "cannot read a message from server {from}");
                 None
             }
-            Err(NoReply::Taken) => {
+            Err(NoReply::NotOwner) => {
                 tracing::debug!(from, ?kind, "no answer: another process may own the data");
                 None
             }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// Changes of the leader within this time are also counted separately, except for transfers.
 const RECENT: Duration = Duration::from_secs(15 * 60);
 /// At most this many recent changes are counted.
-const MOST_RECENT: usize = 256;
+const MAX_RECENT_CHANGES: usize = 256;
 
 /// Inputs that [`NodeStatus`] does not have.
 #[derive(Clone, Copy, Debug)]
@@ -122,7 +122,7 @@ impl LeaderHistory {
             let lost = self.lost.filter(|lost| before == Some((lost.node_id, lost.term)));
             if lost.is_none_or(|lost| lost.cause != Cause::Transfer) {
                 self.recent.push_back(now);
-                if self.recent.len() > MOST_RECENT {
+                if self.recent.len() > MAX_RECENT_CHANGES {
                     self.recent.pop_front();
                 }
             }
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_leader_and_the_next_one_are_told_with_the_time_between() {
+    fn a_change_of_leader_is_recorded_with_the_time_without_one() {
         let (mut history, begin) = (LeaderHistory::default(), Instant::now());
         let at = |ms| begin + Duration::from_millis(ms);
         history.on_status(OWN, &follows(Some(1), 4), facts(0), at(0));
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hand_over_is_no_loss() {
+    fn a_leadership_transfer_does_not_count_as_flapping() {
         let (mut history, now) = (LeaderHistory::default(), Instant::now());
         history.on_status(OWN, &leads(5), facts(0), now);
         history.note_transfer(5);
@@ -256,11 +256,11 @@ mod tests {
         assert_eq!((counts.changes, counts.changes_15m), (2, 0));
         history.on_status(OWN, &follows(None, 7), facts(0), now);
         let (_, counts) = history.on_status(OWN, &follows(Some(1), 8), facts(0), now);
-        assert_eq!((counts.changes, counts.changes_15m), (3, 1), "this one nobody wanted");
+        assert_eq!((counts.changes, counts.changes_15m), (3, 1), "this change was no transfer");
     }
 
     #[test]
-    fn a_leader_without_a_majority_is_none() {
+    fn a_leader_without_a_majority_counts_as_no_leader() {
         let (mut history, now) = (LeaderHistory::default(), Instant::now());
         history.on_status(OWN, &leads(5), facts(0), now);
         let alone = NodeStatus { leads_with_quorum: false, ..leads(5) };

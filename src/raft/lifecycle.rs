@@ -126,10 +126,10 @@ async fn found_cluster(ctx: &NodeContext) -> Result<(), StoreError> {
     tracing::info!("enough servers in nodes.conf are connected: the cluster is founded");
     let payload = Payload::Membership(bootstrap::first_membership(&ctx.config)).encode();
     let entry = LogEntry { id: LogId { term: 0, index: 0 }, payload };
-    let (tell, told) = oneshot::channel();
-    let on_durable = Box::new(move |result| drop(tell.send(result)));
+    let (reply_tx, reply_rx) = oneshot::channel();
+    let on_durable = Box::new(move |result| drop(reply_tx.send(result)));
     ctx.store.append(vec![entry], on_durable).await?;
-    told.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
+    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
 }
 
 /// Asks the other servers until the leader admits this data directory under a new Raft ID.
@@ -141,7 +141,7 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
     let config = &ctx.config;
     let own = config.nodes.iter().find(|node| node.node_id == config.node_id);
     let Some(own) = own else { return Ok(()) };
-    let wish = raft::encode_admit(&Member {
+    let request = raft::encode_admit(&Member {
         raft_id: 0,
         node_id: own.node_id,
         host: own.host.clone(),
@@ -154,7 +154,7 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
     loop {
         let hellos: Vec<_> = peers.borrow_and_update().values().cloned().collect();
         for hello in hellos {
-            if let Some(id) = ask_admission(&mesh, hello.node_id, &wish).await {
+            if let Some(id) = ask_admission(&mesh, hello.node_id, &request).await {
                 let (cluster, generation) = (hello.cluster, hello.generation);
                 tracing::info!(id, generation, "admitted");
                 let stored = ctx.store.identity();
@@ -171,8 +171,8 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
     }
 }
 
-async fn ask_admission(mesh: &Mesh, node_id: u32, wish: &Bytes) -> Option<u64> {
-    let ask = |node_id| mesh.call(node_id, MessageKind::Admit, wish.clone(), ADMIT_TIME);
+async fn ask_admission(mesh: &Mesh, node_id: u32, request: &Bytes) -> Option<u64> {
+    let ask = |node_id| mesh.call(node_id, MessageKind::Admit, request.clone(), ADMIT_TIME);
     let mut answer = AdmitAnswer::decode(ask(node_id).await.ok()?).ok()?;
     if let AdmitAnswer::Leader(leader) = answer {
         answer = AdmitAnswer::decode(ask(leader).await.ok()?).ok()?;
@@ -225,8 +225,8 @@ pub(super) async fn campaign(ctx: Arc<NodeContext>) {
                 }
             }
         }
-        let look = Instant::now() + POLL_INTERVAL;
-        let next = elections.next().map_or(look, |next| next.min(look));
+        let poll_at = Instant::now() + POLL_INTERVAL;
+        let next = elections.next().map_or(poll_at, |next| next.min(poll_at));
         tokio::select! {
             changed = peers.changed() => {
                 // Replication to a server that has come back need not wait for its next retry.

@@ -27,7 +27,7 @@ struct LogSizeInner {
     /// The entries after this index must not be purged.
     kept_after: Option<u64>,
     /// (index, `total` after it), oldest first: up to `SAMPLES` per threshold of bytes.
-    places: VecDeque<(u64, u64)>,
+    samples: VecDeque<(u64, u64)>,
 }
 
 impl LogSize {
@@ -37,9 +37,9 @@ impl LogSize {
         let first = bounds.purged.map_or(0, |id| id.index);
         let entries = bounds.last.map_or(0, |id| id.index).saturating_sub(first);
         let share = |of: u64, step: u64| of / SAMPLES * step + of % SAMPLES * step / SAMPLES;
-        let places = (1..=SAMPLES).map(|step| (first + share(entries, step), share(held, step)));
-        let places = if entries == 0 { VecDeque::new() } else { places.collect() };
-        let inner = LogSizeInner { total: held, places, ..LogSizeInner::default() };
+        let samples = (1..=SAMPLES).map(|step| (first + share(entries, step), share(held, step)));
+        let samples = if entries == 0 { VecDeque::new() } else { samples.collect() };
+        let inner = LogSizeInner { total: held, samples, ..LogSizeInner::default() };
         Self { threshold: threshold.max(1), inner: Mutex::new(inner) }
     }
 
@@ -58,21 +58,21 @@ impl LogSize {
         let mut inner = self.lock();
         inner.total += bytes as u64;
         let total = inner.total;
-        let due = inner.places.back().is_none_or(|(_, at)| total - at >= self.threshold / SAMPLES);
+        let due = inner.samples.back().is_none_or(|(_, at)| total - at >= self.threshold / SAMPLES);
         if due {
-            inner.places.push_back((index, total));
+            inner.samples.push_back((index, total));
         }
         let first = total.saturating_sub(2 * self.threshold);
-        while inner.places.front().is_some_and(|(_, at)| *at < first) {
-            inner.places.pop_front();
+        while inner.samples.front().is_some_and(|(_, at)| *at < first) {
+            inner.samples.pop_front();
         }
     }
 
     /// Forgets the entries from `from` on, which were truncated.
     pub(super) fn truncated(&self, from: u64) {
         let mut inner = self.lock();
-        while inner.places.back().is_some_and(|(index, _)| *index >= from) {
-            inner.places.pop_back();
+        while inner.samples.back().is_some_and(|(index, _)| *index >= from) {
+            inner.samples.pop_back();
         }
     }
 
@@ -112,7 +112,7 @@ impl LogSize {
     pub(super) fn index_with_tail(&self, bytes: u64) -> Option<u64> {
         let inner = self.lock();
         let enough = |(_, at): &&(u64, u64)| inner.total - at >= bytes;
-        inner.places.iter().rev().find(enough).map(|(index, _)| *index)
+        inner.samples.iter().rev().find(enough).map(|(index, _)| *index)
     }
 
     /// Bytes of log to keep after a snapshot: half the threshold.
@@ -152,7 +152,7 @@ mod tests {
         for index in 1..=10_000 {
             log_size.appended(index, 10);
         }
-        assert!(log_size.lock().places.len() as u64 <= 2 * SAMPLES + 1);
+        assert!(log_size.lock().samples.len() as u64 <= 2 * SAMPLES + 1);
         log_size.truncated(9_990);
         assert!(log_size.index_with_tail(0) < Some(9_990));
     }

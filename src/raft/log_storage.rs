@@ -78,8 +78,8 @@ impl LogStorage {
         };
         let next = found.last().map_or(from, |entry| entry.id.index + 1);
         if next < to {
-            let adrift = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
-            let follow = adrift.iter().skip_while(|entry| entry.id.index < next);
+            let unstored = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
+            let follow = unstored.iter().skip_while(|entry| entry.id.index < next);
             let follow = (next..to).zip(follow).take_while(|(at, entry)| entry.id.index == *at);
             found.extend(follow.map(|(_, entry)| entry.clone()));
         }
@@ -134,8 +134,8 @@ impl RaftLogReader<TypeConfig> for LogStorage {
             Bound::Unbounded => 0,
         };
         let end = || {
-            let adrift = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
-            let last = adrift.last().map(|entry| entry.id).or(self.store.bounds().last);
+            let unstored = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
+            let last = unstored.last().map(|entry| entry.id).or(self.store.bounds().last);
             last.map_or(0, |id| id.index + 1)
         };
         let to = match range.end_bound() {

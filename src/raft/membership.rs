@@ -49,22 +49,22 @@ pub(super) fn membership_task(ctx: Arc<NodeContext>) -> (MembershipRequests, Mem
 impl MembershipRequests {
     /// Asks for the admission of a server.
     pub(super) async fn ask(&self, member: Member) -> AdmitAnswer {
-        let (tell, told) = oneshot::channel();
+        let (reply_tx, reply_rx) = oneshot::channel();
         let busy = || AdmitAnswer::NotNow("the leader is busy".into());
-        if self.ask.try_send(MembershipRequest::Admit(member, tell)).is_err() {
+        if self.ask.try_send(MembershipRequest::Admit(member, reply_tx)).is_err() {
             return busy();
         }
-        told.await.unwrap_or_else(|_| busy())
+        reply_rx.await.unwrap_or_else(|_| busy())
     }
 
     /// Carries out an administrator's order, if this server leads.
     pub(super) async fn order(&self, ordered: Ordered) -> OrderAnswer {
-        let (tell, told) = oneshot::channel();
+        let (reply_tx, reply_rx) = oneshot::channel();
         let busy = || OrderAnswer::NotNow("the leader is busy".into());
-        if self.ask.try_send(MembershipRequest::Order(ordered, tell)).is_err() {
+        if self.ask.try_send(MembershipRequest::Order(ordered, reply_tx)).is_err() {
             return busy();
         }
-        told.await.unwrap_or_else(|_| OrderAnswer::Unknown("this server has stopped".into()))
+        reply_rx.await.unwrap_or_else(|_| OrderAnswer::Unknown("this server has stopped".into()))
     }
 }
 
@@ -79,11 +79,11 @@ impl MembershipTask {
                     // A requester that no longer waits for its answer asks again.
                     match asked {
                         None => return,
-                        Some(MembershipRequest::Admit(member, tell)) => {
-                            drop(tell.send(self.admit(member).await));
+                        Some(MembershipRequest::Admit(member, reply_tx)) => {
+                            drop(reply_tx.send(self.admit(member).await));
                         }
-                        Some(MembershipRequest::Order(ordered, tell)) => {
-                            drop(tell.send(orders::execute(&self.ctx, ordered).await));
+                        Some(MembershipRequest::Order(ordered, reply_tx)) => {
+                            drop(reply_tx.send(orders::execute(&self.ctx, ordered).await));
                         }
                     }
                 }
@@ -114,12 +114,12 @@ impl MembershipTask {
         }
         let node = Member { raft_id: 0, ..member.clone() };
         let (id, change) = match next_id(&members, &member, now_ms()) {
-            NextId::Known(id) => return AdmitAnswer::Admitted(id),
+            NextId::Existing(id) => return AdmitAnswer::Admitted(id),
             NextId::New { id, held } => {
                 let node = Member { held, ..node };
                 (id, raft.add_learner(id, node, false).boxed())
             }
-            NextId::Kept(id) => {
+            NextId::Reserved(id) => {
                 let nodes = BTreeMap::from([(id, Member { held: true, ..node })]);
                 (id, raft.change_membership(ChangeMembers::SetNodes(nodes), true).boxed())
             }
@@ -208,9 +208,9 @@ impl MembershipTask {
 #[derive(Debug, PartialEq, Eq)]
 enum NextId {
     /// The directory was admitted before.
-    Known(u64),
+    Existing(u64),
     /// An administrator added this member, and no server has used it yet.
-    Kept(u64),
+    Reserved(u64),
     /// The next unused Raft ID of this node. `held`: it stays a learner until an administrator
     /// promotes it.
     New { id: u64, held: bool },
@@ -220,10 +220,10 @@ fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId
     let with_node_id = || members.iter().filter(|(id, _)| node_id_of(**id) == new.node_id);
     let same = |node: &Member| new.incarnation.is_some() && node.incarnation == new.incarnation;
     if let Some((id, _)) = with_node_id().find(|(_, node)| same(node)) {
-        return NextId::Known(*id);
+        return NextId::Existing(*id);
     }
     match with_node_id().max_by_key(|(id, _)| **id) {
-        Some((id, node)) if node.held && node.incarnation.is_none() => NextId::Kept(*id),
+        Some((id, node)) if node.held && node.incarnation.is_none() => NextId::Reserved(*id),
         Some((id, node)) => NextId::New { id: id + 1000, held: node.held },
         None => {
             let id = u64::from(new.node_id) + 1000 * generation(members, now_ms);
@@ -277,7 +277,7 @@ mod tests {
         let new = |id| NextId::New { id, held: false };
         assert_eq!(next(1, 9), new(1001));
         assert_eq!(next(2, 9), new(2002));
-        assert_eq!(next(2, 3), NextId::Known(1002));
+        assert_eq!(next(2, 3), NextId::Existing(1002));
         assert_eq!(next(3, 9), new(3 + 1000 * NOW));
         let later = BTreeMap::from([member(1 + 1000 * (NOW + 5), 1)]);
         let id = next_id(&later, &member(3, 9).1, NOW);
@@ -289,13 +289,13 @@ mod tests {
         let held =
             |incarnation| Member { node_id: 4, held: true, incarnation, ..Member::default() };
         let next = |old: Member| next_id(&[(7004, old)].into(), &member(4, 9).1, NOW);
-        assert_eq!(next(held(None)), NextId::Kept(7004));
-        assert_eq!(next(held(Some([9; 16]))), NextId::Known(7004));
+        assert_eq!(next(held(None)), NextId::Reserved(7004));
+        assert_eq!(next(held(Some([9; 16]))), NextId::Existing(7004));
         assert_eq!(next(held(Some([8; 16]))), NextId::New { id: 8004, held: true });
     }
 
     #[test]
-    fn a_learner_goes_when_a_newer_one_votes_in_its_place() {
+    fn a_learner_is_removed_once_its_successor_votes() {
         let voters = BTreeSet::from([1, 1002]);
         let gone = |learners: &[u64]| replaced(&voters, &learners.iter().copied().collect());
         assert_eq!(gone(&[2, 3]), BTreeSet::from([2]));

@@ -3,7 +3,7 @@
 use super::context::{NodeContext, node_id_of};
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::peers::CallError;
-use super::pipeline::{Answers, pipeline};
+use super::pipeline::{AppendResults, pipeline};
 use super::snapshot_transfer;
 use super::state_machine::{Snapshot, SnapshotData};
 use super::type_config::{self, RaftVote, TypeConfig, plain_id, plain_vote};
@@ -200,7 +200,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<Answers<'s>, RPCError<TypeConfig>>>
+    ) -> BoxFuture<'s, Result<AppendResults<'s>, RPCError<TypeConfig>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {

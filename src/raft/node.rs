@@ -294,7 +294,7 @@ impl NodeInner {
     /// Runs the node from the first connection to the end.
     async fn run_to_end(self: Arc<Self>, parts: NodeParts) {
         let stop = self.ctx.stop.clone();
-        let quiet = parts.machine.quiet();
+        let write_finished = parts.machine.write_finished();
         tokio::select! {
             () = self.run(parts) => {}
             reason = stop.wait() => tracing::debug!(%reason, "stopping"),
@@ -320,7 +320,7 @@ impl NodeInner {
         self.ctx.set_mesh(None);
         self.ctx.events.written().await;
         // openraft does not wait for its last write, but the store may be reopened after this.
-        quiet.await;
+        write_finished.await;
     }
 
     /// Runs until the node is stopped. Returns earlier only if the node cannot start.

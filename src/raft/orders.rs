@@ -108,7 +108,9 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
     match settled_leader(ctx).await {
         Leader::ThisNode => {}
         Leader::Other(node_id) => return OrderAnswer::Leader(node_id),
-        Leader::Electing => return OrderAnswer::NotNow("the leader has only just been elected: try again".into()),
+        Leader::Electing => {
+            return OrderAnswer::NotNow("the leader has only just been elected: try again".into());
+        }
         Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
     }
     let (Some(raft), Some(view)) = (ctx.raft(), MembershipView::of(ctx)) else {
@@ -158,7 +160,9 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
             Ok(_) if ordered.dry_run => dry("leadership would move".into()),
             Ok(to) => transfer(ctx, raft, to).await,
         },
-        Order::Drain(..) => OrderAnswer::Refused("a drain must be sent to the server that it concerns".into()),
+        Order::Drain(..) => {
+            OrderAnswer::Refused("a drain must be sent to the server that it concerns".into())
+        }
     }
 }
 
@@ -418,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn a_learner_votes_only_when_it_is_there_and_has_caught_up() {
+    fn a_learner_is_promoted_only_if_connected_and_caught_up() {
         assert!(view(&[1, 2, 3]).may_promote(4).unwrap_err().contains("not connected"));
         assert!(view(&[1, 2, 3, 4]).may_promote(4).unwrap_err().contains("lacks 500 entries"));
         assert!(view(&[1, 2, 3, 4]).may_promote(3).unwrap_err().contains("already"));

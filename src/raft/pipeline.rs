@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The answers to a stream of requests, in order.
-pub(super) type Answers<'s> =
+pub(super) type AppendResults<'s> =
     BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 struct PipelinedAnswer {
@@ -29,7 +29,7 @@ struct PipelinedAnswer {
 pub(super) fn pipeline<'s, A>(
     requests: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 's,
     ask: impl Fn(AppendEntriesRequest<TypeConfig>) -> A + Send + 's,
-) -> Answers<'s>
+) -> AppendResults<'s>
 where
     A: Future<Output = Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>>> + Send + 's,
 {
@@ -48,19 +48,20 @@ where
             Ok(PipelinedAnswer { last, repeated, result })
         }
     });
-    let told = answers.buffered(PEER_APPENDS).scan(PipelineState::default(), |session, answer| {
-        ready(match session.ended {
-            true => None,
-            false => session.on_answer(answer),
-        })
-    });
-    Box::pin(told.filter_map(ready))
+    let reported =
+        answers.buffered(PEER_APPENDS).scan(PipelineState::default(), |session, answer| {
+            ready(match session.ended {
+                true => None,
+                false => session.on_answer(answer),
+            })
+        });
+    Box::pin(reported.filter_map(ready))
 }
 
 #[derive(Default)]
 struct PipelineState {
     /// A request was accepted.
-    taken: bool,
+    accepted: bool,
     ended: bool,
 }
 
@@ -78,8 +79,8 @@ impl PipelineState {
             }
         };
         match &result {
-            Ok(taken) if *taken == last => {
-                self.taken = true;
+            Ok(accepted) if *accepted == last => {
+                self.accepted = true;
                 // Skipped: openraft would also match this answer to the next request, and consider
                 // the follower's acknowledgement more recent than it is. The next answer reports
                 // the same log position.
@@ -89,7 +90,7 @@ impl PipelineState {
             }
             // A server that has just started may handle a later request first. Nothing is lost: the
             // stream ends, and openraft continues after the last accepted entry.
-            Err(StreamAppendError::Conflict(_)) if self.taken => return None,
+            Err(StreamAppendError::Conflict(_)) if self.accepted => return None,
             Ok(_) | Err(_) => self.ended = true,
         }
         Some(Some(Ok(result)))
@@ -122,7 +123,7 @@ mod tests {
     }
 
     /// The reported indexes (`Err`: conflicts) if `answer` gets each request's previous index.
-    fn told(
+    fn reported(
         requests: Vec<AppendEntriesRequest<TypeConfig>>,
         answer: fn(u64) -> AppendEntriesResponse<TypeConfig>,
     ) -> Vec<Result<u64, u64>> {
@@ -130,7 +131,7 @@ mod tests {
         let ask = |request| ready(Ok(answer(prev(&request))));
         let answers = pipeline(stream::iter(requests), ask).collect::<Vec<_>>().now_or_never();
         let index = |answer: Result<StreamAppendResult<TypeConfig>, _>| match answer.unwrap() {
-            Ok(taken) => Ok(taken.unwrap().index),
+            Ok(accepted) => Ok(accepted.unwrap().index),
             Err(StreamAppendError::Conflict(at)) => Err(at.index),
             Err(StreamAppendError::HigherVote(_)) => Err(u64::MAX),
         };
@@ -140,19 +141,19 @@ mod tests {
     #[test]
     fn an_answer_counts_for_its_own_request_alone() {
         let requests = vec![request(1, 3), request(3, 4), request(4, 4), request(4, 6)];
-        let taken = told(requests, |_| AppendEntriesResponse::Success);
-        assert_eq!(taken, [Ok(3), Ok(4), Ok(6)], "the word of a commit is answered once");
+        let accepted = reported(requests, |_| AppendEntriesResponse::Success);
+        assert_eq!(accepted, [Ok(3), Ok(4), Ok(6)], "a commit announcement is answered once");
     }
 
     #[test]
     fn replies_after_a_rejected_request_are_void() {
         use AppendEntriesResponse::{Conflict, PartialSuccess, Success};
         let requests = || vec![request(1, 3), request(3, 6), request(6, 7)];
-        assert_eq!(told(requests(), |_| Conflict), [Err(1)]);
+        assert_eq!(reported(requests(), |_| Conflict), [Err(1)]);
         let partly = |prev| if prev == 3 { PartialSuccess(Some(id(5))) } else { Success };
-        assert_eq!(told(requests(), partly), [Ok(3), Ok(5)]);
+        assert_eq!(reported(requests(), partly), [Ok(3), Ok(5)]);
         let late = |prev| if prev == 3 { Conflict } else { Success };
-        assert_eq!(told(requests(), late), [Ok(3)], "it was only out of order");
+        assert_eq!(reported(requests(), late), [Ok(3)], "it was only out of order");
     }
 
     #[test]

@@ -26,7 +26,7 @@ struct ReadRequest {
     /// A follower's request, answered only while this node leads.
     only_leading: bool,
     until: Instant,
-    tell: oneshot::Sender<Option<u64>>,
+    reply_tx: oneshot::Sender<Option<u64>>,
 }
 
 /// Runs the rounds that answer a [`QuorumReader`].
@@ -61,14 +61,14 @@ impl QuorumReader {
     }
 
     async fn ask(&self, only_leading: bool, until: Instant) -> Result<Option<u64>, ReadError> {
-        let (tell, told) = oneshot::channel();
-        let asked = self.waiting.send(ReadRequest { only_leading, until, tell });
+        let (reply_tx, reply_rx) = oneshot::channel();
+        let asked = self.waiting.send(ReadRequest { only_leading, until, reply_tx });
         match tokio::time::timeout_at(until.into(), asked).await {
             Err(_) => return Ok(None),
             Ok(Err(_)) => return Err(ReadError::Stopped),
             Ok(Ok(())) => {}
         }
-        told.await.map_err(|_| ReadError::Stopped)
+        reply_rx.await.map_err(|_| ReadError::Stopped)
     }
 }
 
@@ -92,9 +92,9 @@ impl ReadRounds {
             let now = Instant::now();
             for one in std::mem::take(&mut waiting) {
                 match index {
-                    Some(_) if leading || !one.only_leading => drop(one.tell.send(index)),
+                    Some(_) if leading || !one.only_leading => drop(one.reply_tx.send(index)),
                     None if !one.only_leading && now < one.until => waiting.push(one),
-                    _ => drop(one.tell.send(None)),
+                    _ => drop(one.reply_tx.send(None)),
                 }
             }
             if !waiting.is_empty() {

@@ -85,8 +85,8 @@ pub(crate) async fn recover(
     let term = store.vote().map_or(0, |vote| vote.term).max(last.term) + 1;
     let id = |offset| LogId { term, index: last.index + offset };
     let payload = Payload::Membership(sole_voter(old, &identity)).encode();
-    let told = Payload::Batch(Batch { at_ms, items }.encode()).encode();
-    let entries = vec![LogEntry { id: id(1), payload }, LogEntry { id: id(2), payload: told }];
+    let batch = Payload::Batch(Batch { at_ms, items }.encode()).encode();
+    let entries = vec![LogEntry { id: id(1), payload }, LogEntry { id: id(2), payload: batch }];
     store.save_vote(Vote { term, node: identity.raft_id, committed: false }).await?;
     append(store, entries).await?;
     store.save_identity(Identity { generation, ..identity }).await?;
@@ -135,9 +135,9 @@ fn sole_voter(old: Membership, own: &Identity) -> Membership {
 }
 
 async fn append(store: &dyn Store, entries: Vec<LogEntry>) -> Result<(), StoreError> {
-    let (tell, told) = oneshot::channel();
-    store.append(entries, Box::new(move |result| drop(tell.send(result)))).await?;
-    told.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
+    let (reply_tx, reply_rx) = oneshot::channel();
+    store.append(entries, Box::new(move |result| drop(reply_tx.send(result)))).await?;
+    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
 }
 
 /// Finishes a restore, after the history was imported: installs `state` at `applied`, and makes

@@ -55,7 +55,11 @@ pub(super) async fn send(
         SnapshotPages::new(&*ctx.store, &wanted, history, state).await.map_err(on_error)?;
     tracing::info!(seat = node_id, upto = offer.last.index, all = pages.all, "sending a snapshot");
     loop {
-        let page = pages.next().await.map_err(on_error)?.ok_or("the receiver did not install the snapshot")?;
+        let page = pages
+            .next()
+            .await
+            .map_err(on_error)?
+            .ok_or("the receiver did not install the snapshot")?;
         let deadline = if page.last { INSTALL_TIME } else { PAGE_TIME };
         let done = call(&mesh, node_id, MessageKind::SnapshotRows, page.encode(), deadline).await?;
         let done = SnapshotDone::decode(done).map_err(|e| e.to_string())?;

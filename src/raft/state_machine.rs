@@ -100,7 +100,7 @@ impl StateMachine {
 
     /// Resolves when the write in progress, if any, has ended. After [`StopSignal::end`] no other
     /// write follows it.
-    pub(super) fn quiet(&self) -> impl Future<Output = ()> + Send + use<> {
+    pub(super) fn write_finished(&self) -> impl Future<Output = ()> + Send + use<> {
         let machine = Arc::clone(&self.machine);
         async move { drop(machine.lock().await) }
     }

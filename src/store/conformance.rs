@@ -29,10 +29,10 @@ use retention::{
     a_snapshot_clears_the_export_of_a_removed_message, edits_of_a_removed_message_can_be_deleted,
     removed_messages_are_gone,
 };
-use rooms::rooms_come_back;
+use rooms::rooms_survive_a_restart;
 use search::{edited_messages_are_found_by_their_last_texts, messages_are_found_by_their_words};
 use shards::{
-    a_history_with_gaps_is_read, a_part_equals_the_whole_while_slots_move,
+    a_history_with_gaps_is_read, a_sharded_store_matches_a_full_one_while_slots_move,
     copies_lose_what_was_deleted_since, copies_wait_for_their_entries_and_are_swept,
     rows_on_a_border_and_common_rows_are_not_shed,
 };
@@ -65,7 +65,7 @@ impl StoreKind {
 
     #[cfg(feature = "mongodb")]
     fn disturbed() -> Self {
-        let (database, line) = Database::behind_a_line();
+        let (database, line) = Database::behind_proxy();
         line.disturb(1);
         Self::Disturbed(database, line)
     }
@@ -130,18 +130,18 @@ macro_rules! over_every_store {
 over_every_store![
     a_fresh_store_is_empty,
     entries_are_read_back_in_order,
-    a_cut_log_goes_on,
-    a_purged_log_goes_on,
+    a_truncated_log_accepts_appends,
+    a_purged_log_accepts_appends,
     the_vote_is_kept,
-    the_committed_mark_is_a_hint,
+    the_committed_index_is_a_hint,
     callbacks_come_in_order,
-    a_commit_counts_once,
-    the_state_comes_back,
+    a_commit_is_idempotent,
+    the_state_survives_a_restart,
     history_comes_in_pages,
     messages_are_found_by_their_number,
     messages_are_found_by_their_words,
     edited_messages_are_found_by_their_last_texts,
-    rooms_come_back,
+    rooms_survive_a_restart,
     exports_are_paged,
     exports_round_trip,
     deleted_texts_are_gone,
@@ -156,7 +156,7 @@ over_every_store![
     copies_lose_what_was_deleted_since,
     copies_wait_for_their_entries_and_are_swept,
     rows_on_a_border_and_common_rows_are_not_shed,
-    a_part_equals_the_whole_while_slots_move,
+    a_sharded_store_matches_a_full_one_while_slots_move,
     a_snapshot_makes_an_equal_store,
     a_snapshot_adds_to_history,
     a_snapshot_replaces_history,
@@ -207,7 +207,7 @@ async fn entries_are_read_back_in_order(place: &StoreKind) {
     assert!(store.append(entries(1, 8..9), drop_it()).await.is_err(), "an older term");
 }
 
-async fn a_cut_log_goes_on(place: &StoreKind) {
+async fn a_truncated_log_accepts_appends(place: &StoreKind) {
     let store = place.open().await;
     append(&*store, entries(1, 0..10)).await.unwrap();
     store.truncate(10).await.unwrap();
@@ -226,7 +226,7 @@ async fn a_cut_log_goes_on(place: &StoreKind) {
     assert_eq!(store.read(0, 100).await.unwrap(), entries(3, 0..2));
 }
 
-async fn a_purged_log_goes_on(place: &StoreKind) {
+async fn a_purged_log_accepts_appends(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     take(&*store, sample.found()).await.unwrap();
@@ -255,7 +255,7 @@ async fn the_vote_is_kept(place: &StoreKind) {
     assert_eq!(store.vote(), Some(Vote { term: 7, node: 1002, committed: false }));
 }
 
-async fn the_committed_mark_is_a_hint(place: &StoreKind) {
+async fn the_committed_index_is_a_hint(place: &StoreKind) {
     let store = place.open().await;
     append(&*store, entries(1, 0..5)).await.unwrap();
     for committed in [Some(id(1, 2)), Some(id(1, 3)), None] {
@@ -284,7 +284,7 @@ async fn callbacks_come_in_order(place: &StoreKind) {
     assert!(store.syncs() >= 1);
 }
 
-async fn a_commit_counts_once(place: &StoreKind) {
+async fn a_commit_is_idempotent(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     take(&*store, sample.found()).await.unwrap();
@@ -301,7 +301,7 @@ async fn a_commit_counts_once(place: &StoreKind) {
     assert_eq!(store.hash_at(3).await.unwrap(), None);
 }
 
-async fn the_state_comes_back(place: &StoreKind) {
+async fn the_state_survives_a_restart(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     take(&*store, sample.found()).await.unwrap();

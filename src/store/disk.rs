@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_looked_at_until_the_gauge_is_closed() {
+    fn a_disk_is_measured_until_the_gauge_is_closed() {
         let temp = tempfile::tempdir().unwrap();
         let gauge = Gauge::start(temp.path()).unwrap();
         let disk = gauge.disk();

@@ -21,25 +21,25 @@ struct FileError {
 
 /// Adds operation and path to an error, unless it has them already. `action` is a verb, such as
 /// "open" in "cannot open PATH".
-pub(crate) fn attempt(action: &'static str, path: &Path, error: io::Error) -> io::Error {
-    if attempt_of(&error).is_some() {
+pub(crate) fn with_path(action: &'static str, path: &Path, error: io::Error) -> io::Error {
+    if file_error_of(&error).is_some() {
         return error;
     }
     io::Error::new(error.kind(), FileError { action, path: path.to_owned(), error })
 }
 
-fn attempt_of(error: &io::Error) -> Option<&FileError> {
+fn file_error_of(error: &io::Error) -> Option<&FileError> {
     error.get_ref()?.downcast_ref()
 }
 
 /// The operating system's error number.
 fn number(error: &io::Error) -> Option<i32> {
-    attempt_of(error).map_or(error, |attempt| &attempt.error).raw_os_error()
+    file_error_of(error).map_or(error, |file| &file.error).raw_os_error()
 }
 
 /// A prefix for the error's text that says whether the disk is full or failing; empty if it is
 /// neither.
-pub(super) fn verdict(error: &io::Error) -> &'static str {
+pub(super) fn disk_prefix(error: &io::Error) -> &'static str {
     let too_many = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE];
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "the disk is full: ",
@@ -81,7 +81,7 @@ pub(super) fn make_private() {
 pub(super) fn sync(dir: &Path) -> io::Result<()> {
     let dir = if dir.as_os_str().is_empty() { Path::new(".") } else { dir };
     let synced = File::open(dir).and_then(|dir| dir.sync_all());
-    synced.map_err(|error| attempt("sync", dir, error))
+    synced.map_err(|error| with_path("sync", dir, error))
 }
 
 /// Creates a directory and its missing parents, durably and accessible to the owner only.
@@ -94,9 +94,9 @@ pub(super) fn make_dir(dir: &Path) -> io::Result<()> {
             Err(error) if error.kind() == ErrorKind::AlreadyExists && dir.is_dir() => {}
             // A dangling link: its target may be on a disk that is not mounted.
             Err(_) if dir.is_symlink() => {
-                return Err(attempt("follow the link", dir, ErrorKind::NotFound.into()));
+                return Err(with_path("follow the link", dir, ErrorKind::NotFound.into()));
             }
-            Err(error) => return Err(attempt("make the directory", dir, error)),
+            Err(error) => return Err(with_path("make the directory", dir, error)),
         }
     }
     Ok(())
@@ -118,14 +118,14 @@ pub(super) fn tighten(dir: &Path) -> io::Result<()> {
 }
 
 fn tighten_tree(path: &Path) -> io::Result<()> {
-    let about = fs::symlink_metadata(path).map_err(|error| attempt("inspect", path, error))?;
+    let about = fs::symlink_metadata(path).map_err(|error| with_path("inspect", path, error))?;
     if about.is_symlink() {
         return Ok(());
     }
     tighten_one(path, &about)?;
     if about.is_dir() {
         let files =
-            fs::read_dir(path).map_err(|error| attempt("read the directory", path, error))?;
+            fs::read_dir(path).map_err(|error| with_path("read the directory", path, error))?;
         for file in files {
             tighten_tree(&file?.path())?;
         }
@@ -139,7 +139,7 @@ fn tighten_one(path: &Path, about: &Metadata) -> io::Result<()> {
         return Ok(());
     }
     let changed = fs::set_permissions(path, Permissions::from_mode(mode & 0o7777 & !OTHERS));
-    changed.map_err(|error| attempt("change the permissions of", path, error))
+    changed.map_err(|error| with_path("change the permissions of", path, error))
 }
 
 /// The first file below `path` that this process has no permission to read or write, as an error.
@@ -148,11 +148,11 @@ pub(super) fn forbidden(path: &Path) -> Option<io::Error> {
     if path.is_dir() {
         return match fs::read_dir(path) {
             Ok(files) => files.flatten().find_map(|file| forbidden(&file.path())),
-            Err(error) => forbids(&error).then(|| attempt("read the directory", path, error)),
+            Err(error) => forbids(&error).then(|| with_path("read the directory", path, error)),
         };
     }
     let opened = fs::OpenOptions::new().read(true).write(true).open(path);
-    opened.err().filter(forbids).map(|error| attempt("open", path, error))
+    opened.err().filter(forbids).map(|error| with_path("open", path, error))
 }
 
 #[cfg(test)]
@@ -164,12 +164,15 @@ mod tests {
     }
 
     #[test]
-    fn an_error_names_its_attempt_once() {
+    fn an_error_names_its_operation_once() {
         let path = Path::new("/a/b");
         let full = || io::Error::from_raw_os_error(rustix::io::Errno::NOSPC.raw_os_error());
-        let error = attempt("open", Path::new("/other"), attempt("write", path, full()));
+        let error = with_path("open", Path::new("/other"), with_path("write", path, full()));
         assert_eq!(error.to_string(), "cannot write /a/b: No space left on device (os error 28)");
-        assert_eq!((error.kind(), verdict(&error)), (ErrorKind::StorageFull, "the disk is full: "));
+        assert_eq!(
+            (error.kind(), disk_prefix(&error)),
+            (ErrorKind::StorageFull, "the disk is full: ")
+        );
     }
 
     #[test]
@@ -180,14 +183,14 @@ mod tests {
             [Errno::IO, Errno::NOSPC, Errno::ACCESS, Errno::MFILE, Errno::ROFS, Errno::NOMEM]
         {
             assert!(!is_damage(&raw(errno)), "{errno}");
-            assert!(!is_damage(&attempt("read", Path::new("x"), raw(errno))), "{errno}");
+            assert!(!is_damage(&with_path("read", Path::new("x"), raw(errno))), "{errno}");
         }
         for errno in [Errno::NOENT, Errno::ISDIR, Errno::NOTDIR, Errno::EXIST] {
             assert!(is_damage(&raw(errno)), "{errno}");
         }
         assert!(is_damage(&io::Error::other("checksum")));
-        assert_eq!(verdict(&raw(Errno::MFILE)), "");
-        assert_eq!(verdict(&raw(Errno::IO)), "the disk failed: ");
+        assert_eq!(disk_prefix(&raw(Errno::MFILE)), "");
+        assert_eq!(disk_prefix(&raw(Errno::IO)), "the disk failed: ");
     }
 
     #[test]

@@ -53,7 +53,7 @@ struct Inner {
     /// Callbacks waiting for a held sync; the flag says whether the sync will succeed.
     waiting: VecDeque<(OnDurable, bool)>,
     /// The log's bounds when the store became unavailable; later entries are not durable.
-    reached: Option<LogBounds>,
+    durable_bounds: Option<LogBounds>,
     /// Another process owns the data.
     taken: bool,
     /// Set while a thread runs callbacks: only one does at a time, which keeps their order.
@@ -81,7 +81,7 @@ impl Memory {
             log_bytes: 0,
             syncs: 0,
             waiting: VecDeque::new(),
-            reached: None,
+            durable_bounds: None,
             taken: false,
             calling: false,
             hold: false,
@@ -126,13 +126,15 @@ impl Memory {
     pub fn set_unavailable(&self, unavailable: bool) {
         {
             let mut inner = self.lock();
-            match (unavailable, inner.reached.take()) {
-                (true, reached) => inner.reached = reached.or(Some(inner.bounds)),
+            match (unavailable, inner.durable_bounds.take()) {
+                (true, durable_bounds) => {
+                    inner.durable_bounds = durable_bounds.or(Some(inner.bounds))
+                }
                 (false, None) => {}
-                (false, Some(reached)) => {
-                    let next = reached.last.map_or(0, |id| id.index + 1);
+                (false, Some(durable_bounds)) => {
+                    let next = durable_bounds.last.map_or(0, |id| id.index + 1);
                     inner.log.split_off(&next);
-                    inner.bounds = reached;
+                    inner.bounds = durable_bounds;
                 }
             }
         }
@@ -151,7 +153,7 @@ impl Memory {
 
     fn writable(&self) -> Result<MutexGuard<'_, Inner>, StoreError> {
         let inner = self.lock();
-        match (inner.broken, inner.reached) {
+        match (inner.broken, inner.durable_bounds) {
             (true, _) => Err(failed()),
             (false, Some(_)) => Err(unavailable()),
             (false, None) => Ok(inner),
@@ -165,7 +167,7 @@ impl Memory {
             return;
         }
         inner.calling = true;
-        while !inner.hold || inner.reached.is_some() {
+        while !inner.hold || inner.durable_bounds.is_some() {
             let Some((on_durable, works)) = inner.waiting.pop_front() else { break };
             let result = inner.sync(works);
             drop(inner);
@@ -192,7 +194,7 @@ impl Memory {
 impl Inner {
     /// Performs a sync, which succeeds if `works` and nothing has failed before.
     fn sync(&mut self, works: bool) -> Result<(), StoreError> {
-        if self.reached.is_some() {
+        if self.durable_bounds.is_some() {
             return Err(unavailable());
         }
         self.syncs += 1;

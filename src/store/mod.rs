@@ -56,7 +56,7 @@ pub type OnDurable = Box<dyn FnOnce(Result<(), StoreError>) + Send>;
 pub enum StoreError {
     /// A write or sync failed: the node must stop (exit code 74). Writes are never retried.
     // Not marked as the error's source: its text would be printed twice.
-    #[error("{disk}{0}", disk = files::verdict(.0))]
+    #[error("{disk}{0}", disk = files::disk_prefix(.0))]
     Io(std::io::Error),
     /// The store holds less than this node acknowledged, or different data: the node must not vote
     /// (exit code 65) and is restored with `serve --rejoin`.

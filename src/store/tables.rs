@@ -279,8 +279,8 @@ pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row
         let key = |id| Bound::Included(stored::history_index_key(*index, id));
         let range = (key(ConversationId::of_link(0)), key(ConversationId(u64::MAX)));
         tables.scan(Table::HistoryIndex, range, &mut |key, value| {
-            let (table, key) = exports_key_value(&key, &value)?;
-            rows.push(Row { table, value: must(tables, table, &key)?, key });
+            let (table, key) = indexed_row_key(&key, &value)?;
+            rows.push(Row { table, value: get_required(tables, table, &key)?, key });
             Ok(ControlFlow::Continue(()))
         })?;
     }
@@ -340,7 +340,7 @@ pub(super) fn export(
 
 /// The table and key of the row that an entry of the history index refers to: a row of history or
 /// of exports.
-pub(super) fn exports_key_value(key: &[u8], value: &[u8]) -> Result<(Table, Bytes), StoreError> {
+pub(super) fn indexed_row_key(key: &[u8], value: &[u8]) -> Result<(Table, Bytes), StoreError> {
     let (_, conversation) = stored::parse_history_index_key(key).map_err(unreadable)?;
     let first = stored::parse_history_index_value(value).map_err(unreadable)?;
     Ok(match conversation.link() {
@@ -352,10 +352,10 @@ pub(super) fn exports_key_value(key: &[u8], value: &[u8]) -> Result<(Table, Byte
 /// The rows that one log entry wrote in one conversation, starting from their row of the history
 /// index.
 fn rows_of(tables: &dyn Tables, key: Bytes, value: Bytes) -> Result<Vec<Row>, StoreError> {
-    let (table, told) = exports_key_value(&key, &value)?;
-    let held = must(tables, table, &told)?;
+    let (table, target_key) = indexed_row_key(&key, &value)?;
+    let held = get_required(tables, table, &target_key)?;
     let mut rows = vec![
-        Row { table, key: told, value: held.clone() },
+        Row { table, key: target_key, value: held.clone() },
         Row { table: Table::HistoryIndex, key, value },
     ];
     if table == Table::Exports {
@@ -365,12 +365,12 @@ fn rows_of(tables: &dyn Tables, key: Bytes, value: Bytes) -> Result<Vec<Row>, St
     for run in runs {
         let last = run.first_number + run.count().saturating_sub(1);
         let key = stored::sent_index_key(run.device, run.group, last);
-        let value = must(tables, Table::SentIndex, &key)?;
+        let value = get_required(tables, Table::SentIndex, &key)?;
         rows.push(Row { table: Table::SentIndex, key, value });
     }
     Ok(rows)
 }
 
-fn must(tables: &dyn Tables, table: Table, key: &[u8]) -> Result<Bytes, StoreError> {
+fn get_required(tables: &dyn Tables, table: Table, key: &[u8]) -> Result<Bytes, StoreError> {
     tables.get(table, key)?.ok_or_else(|| unreadable(WireError::Field("row that is missing")))
 }

@@ -14,7 +14,7 @@ pub const VALID_DAYS: u64 = 825;
 /// remember its key.
 const AUTHORITY_DAYS: u64 = 20 * 365;
 /// Certificates are valid from this long before they are made, because clocks differ.
-pub(super) const EARLIER: Duration = Duration::from_secs(24 * 3600);
+pub(super) const BACKDATE: Duration = Duration::from_secs(24 * 3600);
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// Tags of the parts of a node's file.
@@ -150,7 +150,7 @@ fn named(name: &str, now: SystemTime, days: u64) -> CertificateParams {
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, name);
-    params.not_before = (now - EARLIER).into();
+    params.not_before = (now - BACKDATE).into();
     params.not_after = (now + DAY * u32::try_from(days).unwrap_or(u32::MAX)).into();
     params
 }

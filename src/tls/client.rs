@@ -43,7 +43,7 @@ impl KeyChanged {
 /// The server does not speak TLS, has disconnected, cannot prove that it belongs to the cluster
 /// whose certificate it sends, or belongs to another one ([`KeyChanged::of`]).
 pub async fn connect(stream: TcpStream, expected: Option<Fingerprint>) -> io::Result<Stream> {
-    Ok(Stream::Tls(Box::new(shake_hands(stream, expected).await?)))
+    Ok(Stream::Tls(Box::new(handshake(stream, expected).await?)))
 }
 
 /// Like [`connect`], but within a connection that another cluster relays and cannot read.
@@ -51,10 +51,10 @@ pub async fn connect(stream: TcpStream, expected: Option<Fingerprint>) -> io::Re
 /// # Errors
 /// See [`connect`].
 pub async fn connect_within(stream: Stream, expected: Fingerprint) -> io::Result<Stream> {
-    Ok(Stream::Within(Box::new(shake_hands(stream, Some(expected)).await?)))
+    Ok(Stream::Within(Box::new(handshake(stream, Some(expected)).await?)))
 }
 
-async fn shake_hands<S: AsyncRead + AsyncWrite + Unpin>(
+async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     expected: Option<Fingerprint>,
 ) -> io::Result<TlsStream<S>> {
@@ -77,7 +77,7 @@ async fn shake_hands<S: AsyncRead + AsyncWrite + Unpin>(
 fn explained(error: io::Error, new: bool) -> io::Error {
     let kind = error.kind();
     let known = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
-    if let Some(text) = known.and_then(super::ended) {
+    if let Some(text) = known.and_then(super::validity_advice) {
         return io::Error::new(kind, text);
     }
     let text = match known {

@@ -13,7 +13,7 @@ use std::time::SystemTime;
 const PRIVATE: &str = "cluster.key";
 const CERTIFICATE: &str = "cluster.crt";
 /// Days between the expiry dates of the certificates of consecutive node IDs.
-const APART_DAYS: u64 = 3;
+const STAGGER_DAYS: u64 = 3;
 
 /// The key file of the node with this ID.
 #[must_use]
@@ -30,7 +30,7 @@ pub fn node_file(dir: &Path, node_id: u32) -> PathBuf {
 pub fn make_keys(dir: &Path, cluster: &str, now: SystemTime) -> Result<Fingerprint, KeysError> {
     make_dir(dir)?;
     let (key, certificate) = (dir.join(PRIVATE), dir.join(CERTIFICATE));
-    let authority = match (is_there(&key), is_there(&certificate)) {
+    let authority = match (is_written(&key), is_written(&certificate)) {
         (true, true) => return Err(KeysError::Exists(key)),
         (true, false) => {
             let authority = Authority::of_key(&part(&key, KEY_TAG)?, cluster, now)?;
@@ -52,7 +52,7 @@ pub fn make_keys(dir: &Path, cluster: &str, now: SystemTime) -> Result<Fingerpri
 }
 
 /// Whether the file exists and is not empty. A power failure during its creation leaves it empty.
-fn is_there(file: &Path) -> bool {
+fn is_written(file: &Path) -> bool {
     fs::metadata(file).is_ok_and(|file| file.len() > 0)
 }
 
@@ -69,7 +69,7 @@ pub fn make_node(
     let authority = authority(dir)?;
     let file = node_file(dir, node_id);
     // Certificates expire at different times, so that servers are renewed one after the other.
-    let text = authority.node(node_id, now, VALID_DAYS - APART_DAYS * u64::from(node_id % 10))?;
+    let text = authority.node(node_id, now, VALID_DAYS - STAGGER_DAYS * u64::from(node_id % 10))?;
     if !renew {
         write_new(&file, &text)?;
         return Ok(file);
@@ -102,7 +102,7 @@ fn origin_in(file: &Path) -> Option<Origin> {
 #[must_use]
 pub fn origin_of(dir: &Path) -> Option<Origin> {
     let certificate = dir.join(CERTIFICATE);
-    origin_in(&if is_there(&certificate) { certificate } else { any_node(dir).ok()? })
+    origin_in(&if is_written(&certificate) { certificate } else { any_node(dir).ok()? })
 }
 
 /// The fingerprint of the authority, if its private key is in `dir`.
@@ -113,7 +113,7 @@ pub(super) fn can_renew(dir: &Path) -> Option<Fingerprint> {
 /// The name of the cluster whose keys are in `dir`, from its authority's certificate.
 #[must_use]
 pub fn cluster_of(dir: &Path) -> Option<String> {
-    fingerprint::cluster_of(&shown(dir).ok()?.1)
+    fingerprint::cluster_of(&authority_certificate(dir).ok()?.1)
 }
 
 /// The authority whose keys are in `dir`: from its certificate, or else from any node's file.
@@ -121,15 +121,15 @@ pub fn cluster_of(dir: &Path) -> Option<String> {
 /// # Errors
 /// [`KeysError::Missing`] if there are none, or what is wrong with them.
 pub fn authority_of(dir: &Path) -> Result<Fingerprint, KeysError> {
-    let (file, certificate) = shown(dir)?;
+    let (file, certificate) = authority_certificate(dir)?;
     let found = Fingerprint::of_certificate(&certificate);
     found.ok_or_else(|| KeysError::Bad { file, why: "it holds no certificate".to_owned() })
 }
 
 /// The authority's certificate, and the file that contains it.
-fn shown(dir: &Path) -> Result<(PathBuf, CertificateDer<'static>), KeysError> {
+fn authority_certificate(dir: &Path) -> Result<(PathBuf, CertificateDer<'static>), KeysError> {
     let certificate = dir.join(CERTIFICATE);
-    let file = if is_there(&certificate) { certificate } else { any_node(dir)? };
+    let file = if is_written(&certificate) { certificate } else { any_node(dir)? };
     let parts = pem::parse_many(read(&file)?).unwrap_or_default();
     let last = parts.into_iter().rfind(|part| part.tag() == CERTIFICATE_TAG);
     match last {
@@ -174,7 +174,7 @@ fn make_dir(dir: &Path) -> Result<(), KeysError> {
 /// Creates a file as a whole or not at all, readable only by its owner.
 fn write_new(file: &Path, text: &str) -> Result<(), KeysError> {
     let part = file.with_extension("part");
-    let written = write_private(&part, text).and_then(|()| take_name(&part, file));
+    let written = write_private(&part, text).and_then(|()| rename_new(&part, file));
     match written {
         Ok(()) => Ok(()),
         Err(error) => {
@@ -200,9 +200,9 @@ fn write_private(file: &Path, text: &str) -> io::Result<()> {
 
 /// Renames `part` to `file`, which must not exist. Many file systems of removable disks have no
 /// hard links, so an empty file reserves the name first and is then replaced.
-fn take_name(part: &Path, file: &Path) -> io::Result<()> {
+fn rename_new(part: &Path, file: &Path) -> io::Result<()> {
     if let Err(error) = File::options().write(true).create_new(true).open(file)
-        && (error.kind() != ErrorKind::AlreadyExists || is_there(file))
+        && (error.kind() != ErrorKind::AlreadyExists || is_written(file))
     {
         return Err(error);
     }

@@ -22,18 +22,18 @@ impl Handshakes {
     /// No thread can be started.
     pub(super) fn start() -> io::Result<Self> {
         let (open, closed) = oneshot::channel::<()>();
-        let (tell, told) = mpsc::sync_channel(1);
+        let (reply_tx, reply_rx) = mpsc::sync_channel(1);
         // The runtime that accepted the sockets polls them for readiness, so this one needs no
         // drivers.
         let run = move || match Builder::new_current_thread().build() {
             Ok(runtime) => {
-                drop(tell.send(Ok(runtime.handle().clone())));
+                drop(reply_tx.send(Ok(runtime.handle().clone())));
                 drop(runtime.block_on(closed));
             }
-            Err(error) => drop(tell.send(Err(error))),
+            Err(error) => drop(reply_tx.send(Err(error))),
         };
         thread::Builder::new().name("handshakes".to_owned()).spawn(run)?;
-        let thread = told.recv().map_err(io::Error::other)??;
+        let thread = reply_rx.recv().map_err(io::Error::other)??;
         Ok(Self { thread, _open: Arc::new(open) })
     }
 

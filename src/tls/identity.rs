@@ -1,7 +1,7 @@
 //! A node's keys. Every new connection reads them from here, so that they can be renewed while the
 //! node runs.
 
-use super::authority::{CERTIFICATE_TAG, EARLIER, KEY_TAG, VOUCHER_TAG};
+use super::authority::{BACKDATE, CERTIFICATE_TAG, KEY_TAG, VOUCHER_TAG};
 use super::{Fingerprint, Hint, KeysError, Origin, PROVIDER};
 use super::{date, file, fingerprint, node_name, server_name};
 use rustls::client::ResolvesClientCert;
@@ -66,7 +66,7 @@ impl NodeKeys {
     /// When the certificate was made, in milliseconds of UNIX time.
     #[must_use]
     pub fn made_ms(&self) -> u64 {
-        self.from_ms + u64::try_from(EARLIER.as_millis()).unwrap_or_default()
+        self.from_ms + u64::try_from(BACKDATE.as_millis()).unwrap_or_default()
     }
 
     /// The first and the last day on which the certificate is valid.
@@ -97,7 +97,7 @@ impl NodeKeys {
         let (from, until) = times(&leaf).ok_or("the certificate is damaged")?;
         // Checked at the time of its expiry, so that an expired certificate is not reported as
         // another node's.
-        belongs(&leaf, &authority, node_id, until)?;
+        check_issued_for(&leaf, &authority, node_id, until)?;
         let voucher = part(VOUCHER_TAG).next().ok_or("it holds no voucher")?.contents();
         let hint = Hint::new(&private, node_id, &key, voucher);
         let hint = hint.ok_or("key and voucher do not belong together")?;
@@ -132,7 +132,7 @@ pub(super) fn verifier(
         .map_err(|error| rustls::Error::General(error.to_string()))
 }
 
-fn belongs(
+fn check_issued_for(
     leaf: &CertificateDer<'_>,
     authority: &CertificateDer<'_>,
     node_id: u32,

@@ -87,11 +87,11 @@ pub fn node_name(node_id: u32) -> String {
 #[must_use]
 pub fn distrust(error: &std::io::Error) -> Option<String> {
     let error = error.get_ref()?.downcast_ref::<rustls::Error>()?;
-    Some(ended(error).unwrap_or_else(|| error.to_string()))
+    Some(validity_advice(error).unwrap_or_else(|| error.to_string()))
 }
 
 /// What to do about a certificate that has expired or is not valid yet; `None` for other errors.
-fn ended(error: &rustls::Error) -> Option<String> {
+fn validity_advice(error: &rustls::Error) -> Option<String> {
     use rustls::{AlertDescription, CertificateError as E};
     const RENEW: &str = "renew it with `rustchat keys node ID --renew`";
     let text = match error {

@@ -1,7 +1,7 @@
 //! Connections between the servers of a cluster. Both sides prove that they belong to it, and which
 //! node they are.
 
-use super::server::plain_sessions;
+use super::server::disable_resumption;
 use super::{Identity, PROVIDER, Stream, identity, node_name, server_name};
 use rustls::client::Resumption;
 use rustls::server::WebPkiClientVerifier;
@@ -38,7 +38,7 @@ impl Peers {
             .map_err(io::Error::other)?
             .with_client_cert_verifier(clients)
             .with_cert_resolver(Arc::clone(identity) as Arc<_>);
-        plain_sessions(&mut listens);
+        disable_resumption(&mut listens);
         let mut dials = ClientConfig::builder_with_provider(PROVIDER.clone())
             .with_protocol_versions(&[&TLS13])
             .map_err(io::Error::other)?

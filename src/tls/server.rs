@@ -42,7 +42,7 @@ impl Server {
             .map_err(io::Error::other)?
             .with_no_client_auth()
             .with_cert_resolver(certificate);
-        plain_sessions(&mut config);
+        disable_resumption(&mut config);
         let acceptor = TlsAcceptor::from(Arc::new(config));
         Ok(Self { acceptor, handshakes: Handshakes::start()? })
     }
@@ -68,7 +68,7 @@ impl Server {
 
 /// Disables session resumption: a handshake costs little, and nothing is kept for clients that are
 /// gone.
-pub(super) fn plain_sessions(config: &mut ServerConfig) {
+pub(super) fn disable_resumption(config: &mut ServerConfig) {
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
 }

@@ -39,7 +39,7 @@ impl Stream {
     }
 
     /// The certificates that the other side sent, its own first.
-    fn shown(&self) -> Option<&[CertificateDer<'static>]> {
+    fn presented(&self) -> Option<&[CertificateDer<'static>]> {
         match self {
             Self::Plain(_) => None,
             Self::Tls(stream) => stream.get_ref().1.peer_certificates(),
@@ -51,7 +51,7 @@ impl Stream {
     /// none.
     #[must_use]
     pub fn authority(&self) -> Option<Fingerprint> {
-        Fingerprint::of_certificate(self.shown()?.last()?)
+        Fingerprint::of_certificate(self.presented()?.last()?)
     }
 
     /// What the other side proved.
@@ -60,8 +60,8 @@ impl Stream {
         match self {
             Self::Plain(_) => Proof::NoneNeeded,
             Self::Tls(_) | Self::Within(_) => {
-                let shown = self.shown().and_then(<[_]>::first);
-                Proof::Certificate(shown.cloned())
+                let presented = self.presented().and_then(<[_]>::first);
+                Proof::Certificate(presented.cloned())
             }
         }
     }
@@ -162,8 +162,9 @@ impl Proof {
     /// proves nothing.
     #[must_use]
     pub fn is_node(&self, node_id: u32) -> bool {
-        let Self::Certificate(shown) = self else { return true };
-        let parsed = shown.as_ref().and_then(|shown| ParsedCertificate::try_from(shown).ok());
+        let Self::Certificate(presented) = self else { return true };
+        let parsed =
+            presented.as_ref().and_then(|presented| ParsedCertificate::try_from(presented).ok());
         let name = server_name(&node_name(node_id)).ok();
         parsed.zip(name).is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
     }

@@ -29,7 +29,7 @@ async fn pair() -> (TcpStream, TcpStream) {
 }
 
 #[tokio::test]
-async fn a_client_learns_the_authority_and_holds_on_to_it() {
+async fn a_client_learns_the_authority_and_pins_it() {
     let dir = tempfile::tempdir().unwrap();
     let (west, east) = (authority("west"), authority("east"));
     let server = Server::new(&identity(dir.path(), &west, 1)).unwrap();
@@ -84,7 +84,7 @@ async fn a_borrowed_authority_proves_nothing() {
 }
 
 #[test]
-fn keys_are_agreed_on_by_x25519_whatever_the_library_would_take_first() {
+fn the_key_exchange_is_x25519_whatever_the_library_prefers() {
     let groups: Vec<_> = PROVIDER.kx_groups.iter().map(|group| group.name()).collect();
     assert_eq!(groups, [rustls::NamedGroup::X25519]);
 }
@@ -143,7 +143,7 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
 }
 
 #[test]
-fn hints_are_of_the_node_that_signed_them_and_nothing_else_passes() {
+fn a_hint_verifies_only_for_its_signer_and_text() {
     let west = authority("west");
     let text = west.node(2, SystemTime::now(), VALID_DAYS).unwrap();
     let keys = NodeKeys::parse(&text, 2).unwrap();
@@ -188,7 +188,7 @@ fn mismatched_keys_are_refused_with_a_reason() {
 }
 
 #[test]
-fn keys_are_made_once_and_kept_from_others() {
+fn keys_are_made_once_and_are_private() {
     let dir = tempfile::tempdir().unwrap();
     let (keys, now) = (dir.path().join("keys"), SystemTime::now());
     assert!(matches!(make_node(&keys, 1, false, now), Err(KeysError::Missing(_))));

@@ -159,7 +159,7 @@ fn of_two_clocks_the_one_nearer_to_the_log_counts() {
 }
 
 #[test]
-fn an_old_log_is_left_behind_by_a_steady_clock() {
+fn a_steady_clock_far_ahead_of_the_log_is_trusted_after_a_while() {
     let mut world = World::new(1);
     world.log = START - 30 * DAY;
     assert!(world.after(5000) < -29 * DAY, "nobody has confirmed the clock yet");

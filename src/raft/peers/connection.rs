@@ -142,7 +142,7 @@ impl Connection {
             .acquire_many_owned(fitting(kind, &payload)?)
             .await
             .map_err(|_| CallError::NotConnected)?;
-        let (tell, told) = oneshot::channel();
+        let (reply_tx, reply_rx) = oneshot::channel();
         let call = {
             let mut state = self.lock();
             if state.ended {
@@ -153,13 +153,13 @@ impl Connection {
             }
             state.last_call += 1;
             let call = state.last_call;
-            state.calls.insert(call, tell);
+            state.calls.insert(call, reply_tx);
             state.multiplexer.ask(kind, call, payload, room);
             call
         };
         self.write.notify_one();
         let waiting = PendingCall { connection: self, kind, call };
-        let answer = told.await;
+        let answer = reply_rx.await;
         drop(waiting);
         answer.map_err(|_| CallError::Lost)
     }
@@ -243,7 +243,9 @@ impl Connection {
         match arrival {
             FrameEffect::Question(lane) => self.arrived[lane as usize].notify_one(),
             // If the caller has given up, the answer is dropped.
-            FrameEffect::Answer(_, payload) => drop(answered.map(|tell| tell.send(payload))),
+            FrameEffect::Answer(_, payload) => {
+                drop(answered.map(|reply_tx| reply_tx.send(payload)))
+            }
             FrameEffect::Nothing => {}
         }
         Ok(())
@@ -285,7 +287,7 @@ impl Connection {
         let turn = match lane {
             Lane::Control | Lane::Read | Lane::Bulk => None,
             Lane::Log | Lane::Forward | Lane::Snapshot => tokio::select! {
-                turn = serving.turns[lane as usize].lock() => Some(turn),
+                turn = serving.lane_order[lane as usize].lock() => Some(turn),
                 () = self.closed.cancelled() => return,
             },
         };
@@ -354,7 +356,7 @@ impl Connection {
 #[derive(Clone)]
 pub(super) struct Serving {
     pub handler: Arc<dyn Handler>,
-    pub turns: LaneOrder,
+    pub lane_order: LaneOrder,
     pub tasks: TaskTracker,
     pub shutdown: CancellationToken,
 }

@@ -21,7 +21,7 @@ pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;
     loop {
-        match agreed(&context, &slot, attempt).await {
+        match open_connection(&context, &slot, attempt).await {
             Ok((ends, theirs)) => {
                 let number = context.shared.number();
                 listener::serve(&context, theirs, number, ends).await;
@@ -50,7 +50,7 @@ pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
     loop {
         tokio::time::sleep(PEER_CALL).await;
         if slot.current().is_none()
-            && let Err(error) = agreed(&context, &slot, attempt).await
+            && let Err(error) = open_connection(&context, &slot, attempt).await
         {
             tracing::debug!(seat = node_id, %error, "asked server {node_id} to connect");
             attempt = attempt.wrapping_add(1);
@@ -60,7 +60,7 @@ pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
 
 /// Connects and does the handshake. If there are several addresses, each attempt tries another one,
 /// because an attempt must be short.
-async fn agreed(
+async fn open_connection(
     context: &Context,
     slot: &PeerSlot,
     attempt: usize,
@@ -70,13 +70,13 @@ async fn agreed(
     let address = address.ok_or_else(|| {
         Error::new(ErrorKind::NotFound, "no address is known for its host name yet")
     })?;
-    let stream = timeout(PEER_CONNECT, TcpStream::connect(address)).await.map_err(late)??;
+    let stream = timeout(PEER_CONNECT, TcpStream::connect(address)).await.map_err(timed_out)??;
     prepare(&stream)?;
-    timeout(PEER_HELLO, agree(context, slot.node_id, stream)).await.map_err(late)?
+    timeout(PEER_HELLO, authenticate(context, slot.node_id, stream)).await.map_err(timed_out)?
 }
 
 /// Authenticates both sides and exchanges hellos.
-async fn agree(
+async fn authenticate(
     context: &Context,
     node_id: u32,
     stream: TcpStream,
@@ -86,7 +86,7 @@ async fn agree(
         Some(peers) => {
             let proved = peers.connect(stream, node_id).await;
             proved.map_err(|error| {
-                HelloError::unproved(error, node_id, &format!("server {node_id}"))
+                HelloError::unauthenticated(error, node_id, &format!("server {node_id}"))
             })?
         }
     };
@@ -97,7 +97,7 @@ async fn agree(
     Ok((ends, theirs))
 }
 
-fn late(_: tokio::time::error::Elapsed) -> Error {
+fn timed_out(_: tokio::time::error::Elapsed) -> Error {
     Error::from(ErrorKind::TimedOut)
 }
 

@@ -37,7 +37,7 @@ pub(super) enum HelloError {
 impl HelloError {
     /// `who` failed to prove that it is a server of this cluster (the one with the node ID
     /// `node_id`, if that is not 0).
-    pub(super) fn unproved(error: std::io::Error, node_id: u32, who: &str) -> Self {
+    pub(super) fn unauthenticated(error: std::io::Error, node_id: u32, who: &str) -> Self {
         match tls::distrust(&error) {
             Some(why) => Self::ByUs {
                 node_id,

@@ -19,28 +19,30 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Accepts connections, forever.
 pub(super) async fn run(context: Context, listener: TcpListener) {
-    let strangers = Arc::new(Semaphore::new(UNKNOWN_PEERS));
-    let mut rooms: BTreeMap<IpAddr, Arc<Semaphore>> = BTreeMap::new();
+    let all_permits = Arc::new(Semaphore::new(UNKNOWN_PEERS));
+    let mut permits_by_address: BTreeMap<IpAddr, Arc<Semaphore>> = BTreeMap::new();
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
                 // Pending handshakes are also limited per address, so that one address cannot take
                 // all slots. A server that finds no slot retries.
-                rooms.retain(|_, room| room.available_permits() < UNKNOWN_PEERS_PER_ADDRESS);
-                let room = rooms
+                permits_by_address
+                    .retain(|_, room| room.available_permits() < UNKNOWN_PEERS_PER_ADDRESS);
+                let room = permits_by_address
                     .entry(from.ip())
                     .or_insert_with(|| Arc::new(Semaphore::new(UNKNOWN_PEERS_PER_ADDRESS)));
                 let own = Arc::clone(room).try_acquire_owned();
-                let all = Arc::clone(&strangers).try_acquire_owned();
+                let all = Arc::clone(&all_permits).try_acquire_owned();
                 let (Ok(own), Ok(all)) = (own, all) else { continue };
-                let place = (own, all);
+                let permits = (own, all);
                 // Numbered in the order of arrival, so that the newest connection wins.
                 let number = context.shared.number();
-                let guests = context.clone();
+                let task_context = context.clone();
                 context.spawn(async move {
-                    if let Err(error) = accept(&guests, (stream, from), number, place).await {
+                    if let Err(error) = accept(&task_context, (stream, from), number, permits).await
+                    {
                         tracing::debug!(%from, %error, "a connection was refused");
-                        guests.note(error);
+                        task_context.note(error);
                     }
                 });
             }
@@ -56,19 +58,19 @@ async fn accept(
     context: &Context,
     (stream, from): (TcpStream, SocketAddr),
     number: u64,
-    place: (OwnedSemaphorePermit, OwnedSemaphorePermit),
+    permits: (OwnedSemaphorePermit, OwnedSemaphorePermit),
 ) -> Result<(), HelloError> {
     dial::prepare(&stream)?;
-    let agreed = tokio::time::timeout(PEER_SILENCE, agree(context, stream, from));
+    let authenticated = tokio::time::timeout(PEER_SILENCE, authenticate(context, stream, from));
     let (ends, theirs) =
-        agreed.await.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
-    drop(place);
+        authenticated.await.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
+    drop(permits);
     serve(context, theirs, number, ends).await;
     Ok(())
 }
 
 /// Authenticates both sides and exchanges hellos.
-async fn agree(
+async fn authenticate(
     context: &Context,
     stream: TcpStream,
     from: SocketAddr,
@@ -78,7 +80,7 @@ async fn agree(
         Some(peers) => {
             let proved = peers.accept(stream).await;
             let who = format!("peer {}", from.ip());
-            proved.map_err(|error| HelloError::unproved(error, 0, &who))?
+            proved.map_err(|error| HelloError::unauthenticated(error, 0, &who))?
         }
     };
     let proof = stream.proof();
@@ -111,10 +113,10 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
         return;
     }
     tracing::info!(seat = node_id, "connected to server {node_id}");
-    let gone = ConnectionGuard { company: context, connection: &connection };
+    let gone = ConnectionGuard { context, connection: &connection };
     let serving = Serving {
         handler: Arc::clone(&context.handler),
-        turns: slot.lane_order.clone(),
+        lane_order: slot.lane_order.clone(),
         tasks: shared.tasks.clone(),
         shutdown: shared.shutdown.clone(),
     };
@@ -125,13 +127,13 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
 
 /// Removes the connection, even if its task is dropped at shutdown.
 struct ConnectionGuard<'a> {
-    company: &'a Context,
+    context: &'a Context,
     connection: &'a Arc<Connection>,
 }
 
 impl Drop for ConnectionGuard<'_> {
     fn drop(&mut self) {
-        self.company.shared.dismiss(self.connection);
+        self.context.shared.dismiss(self.connection);
         self.connection.close();
     }
 }

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// Maximum number of bytes read from the file: more than all servers of a cluster need.
-const LONGEST: u64 = 64 * 1024;
+const MAX_FILE_BYTES: u64 = 64 * 1024;
 
 /// Looks up and remembers addresses; cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +37,7 @@ struct HostEntry {
     /// When the last look-up ended.
     ended: Option<Instant>,
     /// The problem that was logged. It is logged again only after a quick look-up.
-    told: LookupProblem,
+    logged: LookupProblem,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -91,10 +91,10 @@ impl Resolver {
 
 impl HostEntry {
     fn warn_if_slow(&mut self, host: &str, passed: Duration) {
-        if passed < PEER_LOOKUP_SLOW || self.told != LookupProblem::None {
+        if passed < PEER_LOOKUP_SLOW || self.logged != LookupProblem::None {
             return;
         }
-        self.told = LookupProblem::Slow;
+        self.logged = LookupProblem::Slow;
         let meanwhile = match self.addresses.is_empty() {
             true => "no server there can be reached before it is found",
             false => "the address found last is used meanwhile",
@@ -122,15 +122,15 @@ impl ResolverState {
         let changed = match answer {
             Ok(addresses) => {
                 if took < PEER_LOOKUP_SLOW {
-                    name.told = LookupProblem::None;
+                    name.logged = LookupProblem::None;
                 }
                 let changed = name.addresses != addresses;
                 name.addresses = addresses;
                 changed
             }
             Err(error) => {
-                if name.told != LookupProblem::Failed {
-                    name.told = LookupProblem::Failed;
+                if name.logged != LookupProblem::Failed {
+                    name.logged = LookupProblem::Failed;
                     tracing::warn!(
                         host,
                         %error,
@@ -169,7 +169,8 @@ fn look_up(host: &str) -> std::io::Result<BTreeSet<IpAddr>> {
 
 fn read(file: &Path) -> BTreeMap<String, BTreeSet<IpAddr>> {
     let mut text = String::new();
-    let read = File::open(file).and_then(|open| open.take(LONGEST).read_to_string(&mut text));
+    let read =
+        File::open(file).and_then(|open| open.take(MAX_FILE_BYTES).read_to_string(&mut text));
     read.ok().and_then(|_| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
@@ -209,8 +210,8 @@ mod tests {
     fn a_late_answer_is_used_and_nobody_waits_for_it() {
         let names = Resolver::default();
         assert_eq!(names.addresses("127.0.0.9"), [ip(9)]);
-        let (tell, told) = mpsc::sync_channel(1);
-        let slow = move |_: &str| Ok(told.recv().unwrap_or_default());
+        let (tell, receiver) = mpsc::sync_channel(1);
+        let slow = move |_: &str| Ok(receiver.recv().unwrap_or_default());
         assert!(names.addresses_by(HOST, slow).is_empty());
         for _ in 0..100 {
             let again = |_: &str| panic!("a second look-up beside the first");

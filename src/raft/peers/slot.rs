@@ -24,7 +24,7 @@ struct KnownAddresses {
     /// From the membership and `nodes.conf`, the most likely first.
     known: Vec<NodeConfig>,
     /// The address that the server announced while it was not connected.
-    said: Option<NodeConfig>,
+    announced: Option<NodeConfig>,
 }
 
 impl PeerSlot {
@@ -32,7 +32,7 @@ impl PeerSlot {
         let lane_order = std::array::from_fn(|_| Arc::new(tokio::sync::Mutex::new(())));
         Self {
             node_id,
-            known: Mutex::new(KnownAddresses { known, said: None }),
+            known: Mutex::new(KnownAddresses { known, announced: None }),
             moved: Notify::new(),
             current: Mutex::new(None),
             lane_order,
@@ -59,7 +59,7 @@ impl PeerSlot {
     pub(super) fn set_addresses(&self, known: Vec<NodeConfig>) {
         let mut places = self.known();
         if places.known != known {
-            *places = KnownAddresses { known, said: None };
+            *places = KnownAddresses { known, announced: None };
             self.moved.notify_one();
         }
     }
@@ -70,7 +70,7 @@ impl PeerSlot {
             return;
         }
         let (host, peer, client) = (there.host.clone(), there.peer, there.client);
-        self.known().said = Some(NodeConfig { node_id: self.node_id, host, peer, client });
+        self.known().announced = Some(NodeConfig { node_id: self.node_id, host, peer, client });
         self.moved.notify_one();
     }
 
@@ -79,7 +79,7 @@ impl PeerSlot {
     pub(super) fn addresses(&self, names: &Resolver) -> Vec<SocketAddr> {
         let places = self.known();
         let mut all: Vec<SocketAddr> = Vec::new();
-        for place in places.said.iter().chain(&places.known) {
+        for place in places.announced.iter().chain(&places.known) {
             for ip in names.addresses(&place.host) {
                 let address = SocketAddr::new(ip, place.peer);
                 if !all.contains(&address) {

@@ -2,7 +2,7 @@
 
 #[cfg(feature = "mongodb")]
 use super::database;
-use super::state_machine::{Journal, said};
+use super::state_machine::{TestMachine, applied_texts};
 use crate::raft::node::Node;
 use crate::raft::{NodeConfig, NodeStatus, RaftConfig, Role};
 use crate::store::memory::Memory;
@@ -187,7 +187,7 @@ impl Cluster {
     pub(super) async fn start_as(&mut self, config: RaftConfig) {
         let node_id = config.node_id;
         let store = Arc::clone(&self.stores[&node_id]);
-        let machine = Box::new(Journal::load(Arc::clone(&store)).await);
+        let machine = Box::new(TestMachine::load(Arc::clone(&store)).await);
         let token = CancellationToken::new();
         let node = Node::start(config, store, machine, token.clone()).unwrap();
         self.nodes.insert(node_id, (node, token));
@@ -242,7 +242,7 @@ impl Cluster {
         let wait = tokio::time::timeout(DEADLINE, status.wait_for(ready)).await;
         assert!(
             matches!(wait, Ok(Ok(_))),
-            "node {node_id}: {what} did not come about: {:?}\n{:#?}",
+            "node {node_id}: {what} did not happen: {:?}\n{:#?}",
             *last.borrow(),
             self.node(node_id).events().iter().rev().take(12).collect::<Vec<_>>()
         );
@@ -263,7 +263,7 @@ impl Cluster {
                 }
             }
             assert!(tokio::time::Instant::now() < deadline, "no leader: {statuses:#?}");
-            look_again().await;
+            poll_pause().await;
         }
     }
 
@@ -274,10 +274,10 @@ impl Cluster {
     }
 
     /// Submits a text through a node, again and again until it is applied there.
-    pub(super) async fn say(&self, node_id: u32, text: &str) {
+    pub(super) async fn commit_text(&self, node_id: u32, text: &str) {
         let item = Bytes::from(text.to_owned());
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        while !said(self.store(node_id).as_ref()).await.contains(&item) {
+        while !applied_texts(self.store(node_id).as_ref()).await.contains(&item) {
             assert!(tokio::time::Instant::now() < deadline, "\"{text}\" is not committed");
             // There may be no leader: the text is submitted again.
             self.node(node_id).submit(item.clone(), 1).ok();
@@ -287,8 +287,8 @@ impl Cluster {
     }
 
     /// Submits `count` items of `bytes` each through a node, and waits until all are applied.
-    pub(super) async fn say_much(&self, node_id: u32, count: usize, bytes: usize) {
-        let before = said(self.store(node_id).as_ref()).await.len();
+    pub(super) async fn commit_items(&self, node_id: u32, count: usize, bytes: usize) {
+        let before = applied_texts(self.store(node_id).as_ref()).await.len();
         for n in 0..count {
             let mut item = format!("{n} ").into_bytes();
             item.resize(bytes, b'.');
@@ -297,7 +297,7 @@ impl Cluster {
             }
         }
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        while said(self.store(node_id).as_ref()).await.len() < before + count {
+        while applied_texts(self.store(node_id).as_ref()).await.len() < before + count {
             assert!(tokio::time::Instant::now() < deadline, "not all is committed");
             let next = self.status(node_id).applied + 1;
             self.node(node_id).wait_applied(next, Duration::from_millis(100)).await;
@@ -313,17 +313,17 @@ impl Cluster {
             if before.iter().all(|m| *m == before[0] && m.applied.is_some()) {
                 let mut all = Vec::new();
                 for node_id in self.nodes.keys() {
-                    all.push(said(self.store(*node_id).as_ref()).await);
+                    all.push(applied_texts(self.store(*node_id).as_ref()).await);
                 }
                 if marks() == before {
-                    let same = all.iter().all(|said| *said == all[0]);
+                    let same = all.iter().all(|applied_texts| *applied_texts == all[0]);
                     assert!(same, "the same hash, another history");
                     return;
                 }
             }
             let statuses = || self.nodes.keys().map(|s| self.status(*s)).collect::<Vec<_>>();
             assert!(tokio::time::Instant::now() < deadline, "{before:#?}\n{:#?}", statuses());
-            look_again().await;
+            poll_pause().await;
         }
     }
 
@@ -332,7 +332,7 @@ impl Cluster {
         while !ready() {
             let statuses = || self.nodes.keys().map(|s| self.status(*s)).collect::<Vec<_>>();
             assert!(tokio::time::Instant::now() < deadline, "{what}: {:#?}", statuses());
-            look_again().await;
+            poll_pause().await;
         }
     }
 
@@ -362,6 +362,6 @@ impl Cluster {
 }
 
 /// Waits before a condition is checked again. The caller has a deadline.
-pub(super) async fn look_again() {
+pub(super) async fn poll_pause() {
     drop(tokio::time::timeout(POLL_INTERVAL, std::future::pending::<()>()).await);
 }

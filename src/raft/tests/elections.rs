@@ -1,6 +1,6 @@
 //! When there is an election, and when there is none.
 
-use super::cluster::{Backend, Cluster, look_again};
+use super::cluster::{Backend, Cluster, poll_pause};
 use crate::raft::Role;
 use crate::raft::types::{EventKind, NodeEvent};
 use std::time::{Duration, Instant};
@@ -20,12 +20,12 @@ async fn nothing_happens(cluster: &Cluster, time: Duration) {
     while Instant::now() < end {
         assert_eq!(terms(), term, "the term or the vote changed");
         assert_eq!(asked(), before, "a vote was asked for");
-        look_again().await;
+        poll_pause().await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_majority_there_is_no_election_and_the_next_one_up_brings_it() {
+async fn there_is_no_election_until_a_majority_is_up() {
     let mut cluster = Cluster::new(Backend::Memory, 5);
     cluster.start(2).await;
     cluster.start(5).await;
@@ -33,10 +33,10 @@ async fn without_a_majority_there_is_no_election_and_the_next_one_up_brings_it()
     nothing_happens(&cluster, Duration::from_secs(3)).await;
     cluster.start(4).await;
     cluster.leader().await;
-    cluster.say(5, "with three of five").await;
+    cluster.commit_text(5, "with three of five").await;
     cluster.start(1).await;
     cluster.start(3).await;
-    cluster.say(1, "with all").await;
+    cluster.commit_text(1, "with all").await;
     cluster.agree().await;
 
     cluster.stop_all().await;
@@ -46,7 +46,7 @@ async fn without_a_majority_there_is_no_election_and_the_next_one_up_brings_it()
     nothing_happens(&cluster, Duration::from_secs(3)).await;
     cluster.start(3).await;
     cluster.leader().await;
-    cluster.say(1, "after a full stop").await;
+    cluster.commit_text(1, "after a full stop").await;
     cluster.agree().await;
 }
 
@@ -54,31 +54,31 @@ async fn without_a_majority_there_is_no_election_and_the_next_one_up_brings_it()
 async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let first = cluster.leader().await;
-    cluster.say(first, "before").await;
+    cluster.commit_text(first, "before").await;
     cluster.kill(first).await;
     let second = cluster.leader().await;
     assert_ne!(first, second);
-    cluster.say(second, "between").await;
+    cluster.commit_text(second, "between").await;
     cluster.start(first).await;
-    cluster.say(first, "after").await;
+    cluster.commit_text(first, "after").await;
     cluster.agree().await;
-    assert_eq!(cluster.leader().await, second, "who came back disturbed nobody");
+    assert_eq!(cluster.leader().await, second, "the restarted node caused no election");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_all_committed_entries_is_not_elected() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
-    cluster.say(1, "all have it").await;
+    cluster.commit_text(1, "all have it").await;
     cluster.kill(1).await;
     cluster.leader().await;
-    cluster.say(2, "the first does not").await;
+    cluster.commit_text(2, "the first does not").await;
     cluster.agree().await;
     cluster.stop_all().await;
     // Node 1 campaigns before node 2, because its ID is lower.
     cluster.start(1).await;
     cluster.start(2).await;
     assert_eq!(cluster.leader().await, 2);
-    cluster.say(1, "now all of it").await;
+    cluster.commit_text(1, "now all of it").await;
     cluster.agree().await;
     let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(1);
     let events = cluster.node(2).events();
@@ -89,7 +89,7 @@ async fn a_node_without_all_committed_entries_is_not_elected() {
 async fn a_leader_that_leaves_hands_over_at_once() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let first = cluster.leader().await;
-    cluster.say(first, "before").await;
+    cluster.commit_text(first, "before").await;
     let term = cluster.status(first).term;
     let begun = Instant::now();
     cluster.node(first).shutdown().await;
@@ -97,7 +97,7 @@ async fn a_leader_that_leaves_hands_over_at_once() {
     let second = cluster.leader().await;
     assert!(begun.elapsed() < Duration::from_millis(1400), "nobody waited for a lease");
     assert_eq!(cluster.status(second).term, term + 1);
-    cluster.say(second, "after").await;
+    cluster.commit_text(second, "after").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -107,7 +107,7 @@ async fn a_cluster_of_one_leads_at_once_also_after_a_restart() {
         let begun = Instant::now();
         cluster.start(1).await;
         cluster.until(1, "leadership", |s| s.leads_with_quorum).await;
-        cluster.say(1, text).await;
+        cluster.commit_text(1, text).await;
         cluster.node(1).read_barrier().await.unwrap();
         assert!(begun.elapsed() < Duration::from_secs(1), "{:?}", begun.elapsed());
         cluster.kill(1).await;
@@ -115,10 +115,10 @@ async fn a_cluster_of_one_leads_at_once_also_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_cut_off_no_longer_says_that_it_leads() {
+async fn a_partitioned_leader_stops_reporting_that_it_leads() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let leader = cluster.leader().await;
-    cluster.say(leader, "before").await;
+    cluster.commit_text(leader, "before").await;
     for node_id in 1..=3 {
         if node_id != leader {
             cluster.kill(node_id).await;

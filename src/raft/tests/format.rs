@@ -24,7 +24,7 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
     cluster.leader().await;
     cluster.until_incarnations_are_known().await;
     assert!(!cluster.node(1).inner.ctx.all_know_format(2), "server 3 does not");
-    cluster.say(3, "an old server takes part").await;
+    cluster.commit_text(3, "an old server takes part").await;
     cluster.agree().await;
     assert_eq!([1, 2, 3].map(|node_id| cluster.format(node_id)), [1; 3]);
 

@@ -32,8 +32,8 @@ struct Fake {
 }
 
 impl Fake {
-    /// Connects with the servers in `to`. `say` changes its hellos.
-    fn start(cluster: &Cluster, to: &[u32], say: fn(&mut PeerHello)) -> Self {
+    /// Connects with the servers in `to`. `change_hello` changes its hellos.
+    fn start(cluster: &Cluster, to: &[u32], change_hello: fn(&mut PeerHello)) -> Self {
         let known = |node: &&NodeConfig| node.node_id == 1 || to.contains(&node.node_id);
         let nodes: Vec<_> = cluster.configs.iter().filter(known).cloned().collect();
         let listen = format!("{}:{}", nodes[0].host, nodes[0].peer).parse().unwrap();
@@ -50,7 +50,7 @@ impl Fake {
                 pristine: true,
                 ..PeerHello::default()
             };
-            say(&mut hello);
+            change_hello(&mut hello);
             hello
         });
         let token = CancellationToken::new();
@@ -175,7 +175,7 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
 /// Another process may own the data by now, and the other server may remember what that process
 /// acknowledged.
 #[tokio::test(flavor = "multi_thread")]
-async fn one_that_may_have_lost_its_data_to_another_process_does_not_say_that_it_was_set_back() {
+async fn a_node_without_its_lease_does_not_report_a_rollback() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     let store = Arc::new(Memory::new(2));
     cluster.stores.insert(2, Arc::clone(&store) as Arc<dyn Store>);

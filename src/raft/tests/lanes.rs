@@ -1,6 +1,6 @@
 //! What openraft sends, as seen by fake servers.
 
-use super::cluster::{Backend, Cluster, DEADLINE, look_again};
+use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
 use crate::limits::PEER_LANE_BYTES;
 use crate::raft::peers::{CallError, Handler, MakeHello, Mesh, MeshConfig, Resolver};
 use crate::raft::{bootstrap, election};
@@ -66,7 +66,7 @@ async fn heartbeats_arrive_while_the_lane_of_the_log_is_full() {
         cluster.start(node_id).await;
     }
     let leader = cluster.leader().await;
-    cluster.say(leader, "the other two are a majority").await;
+    cluster.commit_text(leader, "the other two are a majority").await;
     let mesh = cluster.node(leader).inner.ctx.mesh().unwrap();
     let part = Bytes::from(vec![0; PEER_LANE_BYTES / 8]);
     // The lane is full on both sides: no message of the log moves any more.
@@ -76,7 +76,7 @@ async fn heartbeats_arrive_while_the_lane_of_the_log_is_full() {
     while seen < 20 {
         assert!(Instant::now() < deadline, "the lane is never full");
         seen = if full(&()) { seen + 1 } else { 0 };
-        look_again().await;
+        poll_pause().await;
     }
     let mut heartbeats = stuck.heartbeats.subscribe();
     let before = *heartbeats.borrow_and_update();
@@ -118,10 +118,10 @@ async fn a_new_leader_gets_a_grace_period() {
         let soon = asked.elapsed() < election::RETRY;
         match (elected, other) {
             (Some(elected), Some(other)) if elected.granted && soon => {
-                assert!(!other.granted, "it deposes who was just elected");
+                assert!(!other.granted, "it would depose the new leader");
                 break;
             }
-            _ => look_again().await,
+            _ => poll_pause().await,
         }
     }
     // No leader was heard, so another candidate may try.
@@ -129,6 +129,6 @@ async fn a_new_leader_gets_a_grace_period() {
     while !ask(&three, MessageKind::PreVote, 3, term).await.is_some_and(|answer| answer.granted) {
         assert!(Instant::now() < deadline, "nobody else is ever elected");
         term += 1;
-        look_again().await;
+        poll_pause().await;
     }
 }

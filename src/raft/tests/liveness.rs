@@ -14,7 +14,7 @@ async fn beats_on(beats: &mut watch::Receiver<u64>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_without_a_majority_beats_and_one_that_has_stopped_does_not() {
+async fn liveness_continues_without_a_majority_and_ends_with_the_node() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     cluster.start(1).await;
     let mut beats = cluster.node(1).beats();
@@ -26,7 +26,7 @@ async fn a_node_without_a_majority_beats_and_one_that_has_stopped_does_not() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_loop_that_is_stuck_does_not_beat_until_it_goes_on() {
+async fn liveness_pauses_while_the_raft_loop_is_stuck() {
     let mut cluster = Cluster::new(Backend::Memory, 1);
     cluster.start(1).await;
     cluster.leader().await;

@@ -16,7 +16,7 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     let mut cluster = Cluster::started(backend, 3).await;
     let leader = cluster.leader().await;
     let node_id = cluster.follower().await;
-    cluster.say(leader, "before").await;
+    cluster.commit_text(leader, "before").await;
     cluster.until_incarnations_are_known().await;
     cluster.kill(node_id).await;
     cluster.empty(node_id).await;
@@ -33,13 +33,13 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     cluster.until(node_id, "the new id", |s| s.raft_id == u64::from(node_id) + 1000).await;
     cluster.until(node_id, "its promotion", |s| s.role == crate::raft::Role::Follower).await;
     cluster.until(leader, "three voters", |s| s.voters == 3 && s.live == 3).await;
-    cluster.say(node_id, "after").await;
+    cluster.commit_text(node_id, "after").await;
     cluster.agree().await;
 
     // The new Raft ID survives a restart.
     cluster.kill(node_id).await;
     cluster.start(node_id).await;
-    cluster.say(node_id, "again").await;
+    cluster.commit_text(node_id, "again").await;
     assert_eq!(cluster.status(node_id).raft_id, u64::from(node_id) + 1000);
     cluster.agree().await;
 }
@@ -49,11 +49,11 @@ async fn peers_detect_a_rolled_back_directory() {
     let mut cluster = Cluster::started(Backend::Embedded, 3).await;
     let leader = cluster.leader().await;
     let node_id = cluster.follower().await;
-    cluster.say(leader, "one").await;
+    cluster.commit_text(leader, "one").await;
     cluster.until_incarnations_are_known().await;
     cluster.keep_a_copy(node_id).await;
     cluster.start(node_id).await;
-    cluster.say(node_id, "two").await;
+    cluster.commit_text(node_id, "two").await;
     cluster.agree().await;
     let last = cluster.store(node_id).bounds().last.unwrap().index;
     cluster.until_acknowledged(leader, node_id, last).await;
@@ -68,10 +68,10 @@ async fn peers_detect_a_rolled_back_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_conflicting_tail_is_cut_and_not_held_against_the_node() {
+async fn a_truncated_conflicting_tail_is_not_mistaken_for_a_rollback() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let old = cluster.leader().await;
-    cluster.say(old, "before").await;
+    cluster.commit_text(old, "before").await;
     cluster.agree().await;
     for node_id in 1..=3 {
         if node_id != old {
@@ -93,10 +93,10 @@ async fn a_conflicting_tail_is_cut_and_not_held_against_the_node() {
         }
     }
     let new = cluster.leader().await;
-    cluster.say(new, "after").await;
+    cluster.commit_text(new, "after").await;
     cluster.start(old).await;
-    cluster.say(old, "together again").await;
+    cluster.commit_text(old, "together again").await;
     cluster.agree().await;
-    let said = super::state_machine::said(cluster.store(old).as_ref()).await;
-    assert!(!said.contains(&"never committed".into()));
+    let applied_texts = super::state_machine::applied_texts(cluster.store(old).as_ref()).await;
+    assert!(!applied_texts.contains(&"never committed".into()));
 }

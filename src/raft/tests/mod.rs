@@ -26,9 +26,9 @@ on_every_backend![three_nodes_elect_commit_apply_and_forward];
 async fn three_nodes_elect_commit_apply_and_forward(backend: Backend) {
     let cluster = Cluster::started(backend, 3).await;
     let leader = cluster.leader().await;
-    cluster.say(leader, "at the leader").await;
+    cluster.commit_text(leader, "at the leader").await;
     let follower = cluster.follower().await;
-    cluster.say(follower, "at a follower").await;
+    cluster.commit_text(follower, "at a follower").await;
     cluster.agree().await;
 
     let index = cluster.node(follower).read_barrier().await.unwrap();
@@ -59,15 +59,15 @@ async fn concurrent_proposals_are_batched_in_order() {
     }
     let store = cluster.store(follower);
     let deadline = tokio::time::Instant::now() + cluster::DEADLINE;
-    let mut said = Vec::new();
-    while said.len() < count {
-        assert!(tokio::time::Instant::now() < deadline, "only {} arrived", said.len());
+    let mut applied_texts = Vec::new();
+    while applied_texts.len() < count {
+        assert!(tokio::time::Instant::now() < deadline, "only {} arrived", applied_texts.len());
         let next = cluster.status(follower).applied + 1;
         cluster.node(follower).wait_applied(next, std::time::Duration::from_millis(50)).await;
-        said = state_machine::said(store.as_ref()).await;
+        applied_texts = state_machine::applied_texts(store.as_ref()).await;
     }
     let expected: Vec<_> = (0..count).map(|n| bytes::Bytes::from(format!("{n}"))).collect();
-    assert_eq!(said, expected, "in the order in which they were said");
+    assert_eq!(applied_texts, expected, "in the order of submission");
     let entries = store.checkpoint().applied.unwrap().index;
     assert!(entries < count as u64 / 4, "{entries} entries for {count} items");
 }
@@ -81,7 +81,7 @@ async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
         cluster.start(node_id).await;
     }
     let leader = cluster.leader().await;
-    cluster.say(leader, "before").await;
+    cluster.commit_text(leader, "before").await;
     broken.fail_next_append();
     cluster.node(leader).submit("breaks it".into(), 1).unwrap();
     let node = cluster.node(1).clone();
@@ -90,6 +90,6 @@ async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
     assert_eq!(node.submit("too late".into(), 1), Err(SubmitError::Stopped));
     cluster.nodes.remove(&1);
     let leader = cluster.leader().await;
-    cluster.say(leader, "after").await;
+    cluster.commit_text(leader, "after").await;
     cluster.agree().await;
 }

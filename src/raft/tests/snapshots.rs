@@ -1,7 +1,7 @@
 //! Snapshots for a follower that lacks entries which the log no longer holds.
 
 use super::cluster::{Backend, Cluster, on_every_backend, open};
-use super::state_machine::{Journal, said};
+use super::state_machine::{TestMachine, applied_texts};
 use crate::raft::snapshot_source::StoredHistory;
 use crate::raft::snapshot_transfer::{self, SnapshotPages, SnapshotReceiver};
 use crate::raft::state_machine::SnapshotData;
@@ -19,7 +19,7 @@ on_every_backend![
     a_transfer_that_breaks_off_at_any_page_leaves_nothing_behind,
 ];
 
-const MUCH: usize = 60;
+const ITEMS: usize = 60;
 const BYTES: usize = 8 * 1024;
 
 /// A cluster whose leader has purged entries that a stopped follower lacks, and the node IDs of
@@ -32,11 +32,11 @@ async fn purged(backend: Backend) -> (Cluster, u32, u32) {
     }
     let leader = cluster.leader().await;
     let behind = cluster.follower().await;
-    cluster.say(behind, "all there").await;
+    cluster.commit_text(behind, "all there").await;
     cluster.agree().await;
     let last = cluster.store(behind).bounds().last.unwrap().index;
     cluster.kill(behind).await;
-    cluster.say_much(leader, MUCH, BYTES).await;
+    cluster.commit_items(leader, ITEMS, BYTES).await;
     for node_id in cluster.nodes.keys() {
         cluster.until_purged(*node_id, last + 1).await;
     }
@@ -46,7 +46,7 @@ async fn purged(backend: Backend) -> (Cluster, u32, u32) {
         let held = cluster.store(leader).bounds();
         held.last.unwrap().index - held.purged.unwrap().index
     };
-    cluster.wait("most of the log is not purged", || left() < MUCH as u64 / 2).await;
+    cluster.wait("most of the log is not purged", || left() < ITEMS as u64 / 2).await;
     (cluster, leader, behind)
 }
 
@@ -54,10 +54,10 @@ async fn a_follower_catches_up_by_a_snapshot(backend: Backend) {
     let (mut cluster, leader, behind) = purged(backend).await;
     let held = cluster.store(leader).bounds();
     let entries = held.last.unwrap().index - held.purged.unwrap().index;
-    assert!(entries < MUCH as u64 / 2, "{entries} entries are left");
+    assert!(entries < ITEMS as u64 / 2, "{entries} entries are left");
     assert!(entries > 2, "a tail is left, not {entries}");
     cluster.start(behind).await;
-    cluster.say(behind, "caught up").await;
+    cluster.commit_text(behind, "caught up").await;
     cluster.agree().await;
     // The leader no longer had the missing entries, so they came by a snapshot. openraft purges
     // the receiver's log some time after that.
@@ -68,13 +68,13 @@ async fn a_follower_catches_up_by_a_snapshot(backend: Backend) {
     cluster.empty(behind).await;
     cluster.start_with(behind, true).await;
     cluster.until(behind, "its promotion", |s| s.role == crate::raft::Role::Follower).await;
-    cluster.say(behind, "from nothing").await;
+    cluster.commit_text(behind, "from nothing").await;
     cluster.agree().await;
 }
 
 /// Appends entries of this term to the log, and applies them.
 async fn grow(store: &Arc<dyn Store>, term: u64, indexes: std::ops::Range<u64>) {
-    let mut journal = Journal::load(Arc::clone(store)).await;
+    let mut test_machine = TestMachine::load(Arc::clone(store)).await;
     for index in indexes {
         let id = LogId { term, index };
         let item = Bytes::from(format!("{term}/{index} ").repeat(BYTES));
@@ -85,19 +85,19 @@ async fn grow(store: &Arc<dyn Store>, term: u64, indexes: std::ops::Range<u64>) 
         told.await.unwrap().unwrap();
         let membership = (index == 0).then(|| Membership::default().encode());
         let committed = Committed { id, at_ms: index, items: vec![item], membership };
-        journal.apply(vec![committed]).await.unwrap();
+        test_machine.apply(vec![committed]).await.unwrap();
     }
 }
 
 /// Transfers at most `pages` pages of `from`'s snapshot. Returns whether that was all of it.
 async fn hand_over(from: &Arc<dyn Store>, to: &Arc<dyn Store>, pages: usize) -> bool {
     let (stop, mut receiver) = (StopSignal::new(), SnapshotReceiver::default());
-    let journal = Journal::load(Arc::clone(from)).await;
+    let test_machine = TestMachine::load(Arc::clone(from)).await;
     let vote = type_config::vote(Vote { term: 9, node: 1, committed: true });
-    let offer = snapshot_transfer::offer(&journal.checkpoint(), &vote).unwrap();
+    let offer = snapshot_transfer::offer(&test_machine.checkpoint(), &vote).unwrap();
     let upto = offer.last.index;
     let wanted = receiver.offered(1, offer, &to.checkpoint());
-    let state = journal.state_rows();
+    let state = test_machine.state_rows();
     let history = Box::new(StoredHistory::new(Arc::clone(from), from.upkeep().pin().await, upto));
     let mut sending = SnapshotPages::new(&**from, &wanted, history, state).await.unwrap();
     for _ in 0..pages {
@@ -121,20 +121,24 @@ async fn a_transfer_that_breaks_off_at_any_page_leaves_nothing_behind(backend: B
             let path = dir.path().join(format!("{case} {pages}"));
             let mut to = open(backend, 2, &path);
             grow(&to, term, 0..had).await;
-            let before = (to.checkpoint(), said(to.as_ref()).await);
+            let before = (to.checkpoint(), applied_texts(to.as_ref()).await);
             let whole = hand_over(&from, &to, pages).await;
             if !whole {
-                assert!((to.checkpoint(), said(to.as_ref()).await) == before, "{case} {pages}");
+                assert!(
+                    (to.checkpoint(), applied_texts(to.as_ref()).await) == before,
+                    "{case} {pages}"
+                );
                 if backend != Backend::Memory {
                     to.close().await.unwrap();
                     to = open(backend, 2, &path);
-                    let after = (to.checkpoint(), said(to.as_ref()).await);
+                    let after = (to.checkpoint(), applied_texts(to.as_ref()).await);
                     assert!(after == before, "{case} {pages}, opened again");
                 }
                 assert!(hand_over(&from, &to, usize::MAX).await, "{case} {pages}");
             }
             assert_eq!(to.checkpoint(), from.checkpoint(), "{case} {pages}");
-            let (ours, theirs) = (said(to.as_ref()).await, said(from.as_ref()).await);
+            let (ours, theirs) =
+                (applied_texts(to.as_ref()).await, applied_texts(from.as_ref()).await);
             assert!(ours == theirs, "{case} {pages}: another history");
             to.close().await.unwrap();
             if whole {

@@ -16,7 +16,7 @@ const CONVERSATION: ConversationId = ConversationId(1);
 const FOUND: &[u8] = b"found ";
 const FORMAT: &[u8] = b"format ";
 
-pub(super) struct Journal {
+pub(super) struct TestMachine {
     store: Arc<dyn Store>,
     meta: Option<Meta>,
     last_seq: u64,
@@ -24,7 +24,7 @@ pub(super) struct Journal {
     cluster: ClusterId,
 }
 
-impl Journal {
+impl TestMachine {
     pub(super) async fn load(store: Arc<dyn Store>) -> Self {
         let cluster = ClusterId(rand::random());
         let checkpoint = Checkpoint::default();
@@ -93,7 +93,7 @@ impl Journal {
 }
 
 #[async_trait]
-impl Machine for Journal {
+impl Machine for TestMachine {
     async fn apply(&mut self, entries: Vec<Committed>) -> Result<(), StoreError> {
         let (mut all, mut rows) = (Vec::new(), Vec::new());
         for entry in entries {
@@ -153,12 +153,12 @@ impl Machine for Journal {
 }
 
 /// All messages in order, up to the conversation's last one, because later ones are invisible.
-pub(super) async fn said(store: &dyn Store) -> Vec<Bytes> {
+pub(super) async fn applied_texts(store: &dyn Store) -> Vec<Bytes> {
     let last = store.load().await.unwrap().into_iter().find_map(|write| match write {
         Write::Conversation(c) => Some(c.last_seq),
         _ => None,
     });
-    let (last, mut next, mut said) = (last.unwrap_or_default(), 1, Vec::new());
+    let (last, mut next, mut applied_texts) = (last.unwrap_or_default(), 1, Vec::new());
     while next <= last {
         let page = store.history(CONVERSATION, next, last, 1 << 20).await.unwrap();
         assert!(!page.is_empty(), "message {next} of {last} is missing");
@@ -166,9 +166,9 @@ pub(super) async fn said(store: &dyn Store) -> Vec<Bytes> {
             for run in stored::decode_runs(value).unwrap().0 {
                 assert_eq!(run.first_seq, next, "a gap, or a repeat");
                 next += run.count();
-                said.extend(run.bodies.into_iter().map(|body| body.data));
+                applied_texts.extend(run.bodies.into_iter().map(|body| body.data));
             }
         }
     }
-    said
+    applied_texts
 }

@@ -1,7 +1,7 @@
 //! openraft's own storage test suite, on every store.
 
 use super::cluster::{Backend, open};
-use super::state_machine::Journal;
+use super::state_machine::TestMachine;
 use crate::chat::ids::ClusterId;
 use crate::raft::log_size::LogSize;
 use crate::raft::log_storage::LogStorage;
@@ -21,12 +21,12 @@ use tempfile::TempDir;
 use tokio::sync::oneshot;
 
 /// A machine that appends every entry to the log of its store, durably, before it is applied.
-struct Filling {
-    journal: Journal,
+struct LogFillingMachine {
+    test_machine: TestMachine,
     store: Arc<dyn Store>,
 }
 
-impl Filling {
+impl LogFillingMachine {
     async fn fill(&self, upto: LogId) -> Result<(), StoreError> {
         let next = self.store.bounds().last.map_or(0, |last| last.index + 1);
         let entry = |index| LogEntry { id: LogId { index, ..upto }, payload: Bytes::new() };
@@ -41,51 +41,51 @@ impl Filling {
 }
 
 #[async_trait]
-impl Machine for Filling {
+impl Machine for LogFillingMachine {
     async fn apply(&mut self, entries: Vec<Committed>) -> Result<(), StoreError> {
         if let Some(last) = entries.last() {
             self.fill(last.id).await?;
         }
-        self.journal.apply(entries).await
+        self.test_machine.apply(entries).await
     }
 
     fn checkpoint(&self) -> Checkpoint {
-        self.journal.checkpoint()
+        self.test_machine.checkpoint()
     }
 
     fn state_rows(&self) -> Vec<Row> {
-        self.journal.state_rows()
+        self.test_machine.state_rows()
     }
 
     async fn reload(&mut self) -> Result<(), StoreError> {
-        self.journal.reload().await?;
+        self.test_machine.reload().await?;
         // After a snapshot openraft purges the log up to the state's position.
-        match self.journal.checkpoint().applied {
+        match self.test_machine.checkpoint().applied {
             Some(applied) => self.store.purge(applied).await,
             None => Ok(()),
         }
     }
 
     fn founding_item(&self) -> Bytes {
-        self.journal.founding_item()
+        self.test_machine.founding_item()
     }
 
     fn format_item(&self, format: u32) -> Bytes {
-        self.journal.format_item(format)
+        self.test_machine.format_item(format)
     }
 
     fn format(&self) -> u32 {
-        self.journal.format()
+        self.test_machine.format()
     }
 
     fn identity(&self) -> Option<(ClusterId, u64)> {
-        self.journal.identity()
+        self.test_machine.identity()
     }
 }
 
-struct Fresh(Backend);
+struct FreshStores(Backend);
 
-impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for Fresh {
+impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for FreshStores {
     async fn build(&self) -> Result<(TempDir, LogStorage, StateMachine), StorageError<TypeConfig>> {
         let dir = tempfile::tempdir().unwrap();
         let store = open(self.0, 1, &dir.path().join("data"));
@@ -94,14 +94,15 @@ impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for Fresh {
         // holds them. So the state of a durable store gets a log of its own, which is filled first.
         let (state, machine) = match self.0 {
             Backend::Memory => {
-                let machine: Box<dyn Machine> = Box::new(Journal::load(Arc::clone(&store)).await);
+                let machine: Box<dyn Machine> =
+                    Box::new(TestMachine::load(Arc::clone(&store)).await);
                 (Arc::clone(&store), machine)
             }
             _ => {
                 let state = open(self.0, 1, &dir.path().join("state"));
-                let journal = Journal::load(Arc::clone(&state)).await;
+                let test_machine = TestMachine::load(Arc::clone(&state)).await;
                 let machine: Box<dyn Machine> =
-                    Box::new(Filling { journal, store: Arc::clone(&state) });
+                    Box::new(LogFillingMachine { test_machine, store: Arc::clone(&state) });
                 (state, machine)
             }
         };
@@ -112,8 +113,9 @@ impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for Fresh {
 }
 
 async fn passes(backend: Backend) {
-    let passed =
-        Suite::<TypeConfig, LogStorage, StateMachine, Fresh, TempDir>::test_all(Fresh(backend));
+    let passed = Suite::<TypeConfig, LogStorage, StateMachine, FreshStores, TempDir>::test_all(
+        FreshStores(backend),
+    );
     if let Err(error) = passed.await {
         panic!("{error}");
     }

@@ -1,8 +1,8 @@
 //! A store that does not answer, or that another process has taken over: its node gives up
 //! leadership and stops, and takes part again when the store is back.
 
-use super::cluster::{Backend, Cluster, DEADLINE, look_again};
-use super::state_machine::said;
+use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
+use super::state_machine::applied_texts;
 use crate::raft::NodeStatus;
 use crate::raft::node::Node;
 use crate::raft::types::{EventKind, StopReason};
@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 /// Deadline for a new leader after the old one has lost its store.
-const CONTRACT: Duration = Duration::from_secs(5);
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(5);
 
 async fn cluster() -> (Cluster, BTreeMap<u32, Arc<Memory>>) {
     let mut cluster = Cluster::new(Backend::Memory, 3);
@@ -30,7 +30,7 @@ async fn cluster() -> (Cluster, BTreeMap<u32, Arc<Memory>>) {
 }
 
 /// Submits items through a node until `end` is cancelled or the node stops.
-async fn talk(node: Node, name: u32, end: CancellationToken) {
+async fn submit_until_cancelled(node: Node, name: u32, end: CancellationToken) {
     for n in 0.. {
         let item = Bytes::from(format!("{name} says {n}"));
         if end.is_cancelled() || node.stop_reason().is_some() {
@@ -42,11 +42,11 @@ async fn talk(node: Node, name: u32, end: CancellationToken) {
     }
 }
 
-async fn until_said(cluster: &Cluster, node_id: u32, count: usize) {
+async fn until_applied(cluster: &Cluster, node_id: u32, count: usize) {
     let deadline = tokio::time::Instant::now() + DEADLINE;
-    while said(cluster.store(node_id).as_ref()).await.len() < count {
+    while applied_texts(cluster.store(node_id).as_ref()).await.len() < count {
         assert!(tokio::time::Instant::now() < deadline, "{node_id} applies nothing under load");
-        look_again().await;
+        poll_pause().await;
     }
 }
 
@@ -61,47 +61,54 @@ async fn stopped(cluster: &mut Cluster, node_id: u32) -> Node {
 async fn a_leader_loses_its_store(hangs: bool) {
     let (mut cluster, stores) = cluster().await;
     let first = cluster.leader().await;
-    cluster.say(first, "before").await;
+    cluster.commit_text(first, "before").await;
     let term = cluster.status(first).term;
     if hangs {
         stores[&first].hold_syncs();
         let follower = cluster.follower().await;
-        cluster.say(follower, "the others are a majority").await;
+        cluster.commit_text(follower, "the others are a majority").await;
     }
     let end = CancellationToken::new();
-    let talks: Vec<_> = (1..=3)
-        .map(|node_id| tokio::spawn(talk(cluster.node(node_id).clone(), node_id, end.clone())))
+    let tasks: Vec<_> = (1..=3)
+        .map(|node_id| {
+            tokio::spawn(submit_until_cancelled(
+                cluster.node(node_id).clone(),
+                node_id,
+                end.clone(),
+            ))
+        })
         .collect();
-    until_said(&cluster, first, 100).await;
+    until_applied(&cluster, first, 100).await;
     stores[&first].set_unavailable(true);
     let old = stopped(&mut cluster, first).await;
-    let second = timeout(CONTRACT, cluster.leader()).await.expect("another leader in time");
+    let second = timeout(FAILOVER_TIMEOUT, cluster.leader()).await.expect("another leader in time");
     end.cancel();
-    for talk in talks {
-        talk.await.unwrap();
+    for task in tasks {
+        task.await.unwrap();
     }
     let from = |node: &Node, peer| {
         node.events().iter().any(|e| e.kind == EventKind::Transfer && e.peer == Some(peer))
     };
-    let heir = [second].into_iter().chain((1..=3).filter(|node_id| *node_id != first));
-    let heir = heir.into_iter().find(|node_id| from(&old, *node_id));
-    let heir = heir.unwrap_or_else(|| panic!("handed over to nobody: {:#?}", old.events()));
+    let successor = [second].into_iter().chain((1..=3).filter(|node_id| *node_id != first));
+    let successor = successor.into_iter().find(|node_id| from(&old, *node_id));
+    let successor =
+        successor.unwrap_or_else(|| panic!("handed over to nobody: {:#?}", old.events()));
     // If the third node had more of the log by then, it refused the chosen one and was elected
     // itself.
-    assert!(from(cluster.node(heir), first), "{:#?}", cluster.node(heir).events());
+    assert!(from(cluster.node(successor), first), "{:#?}", cluster.node(successor).events());
     assert_eq!(cluster.status(second).term, term + 1);
-    cluster.say(second, "after").await;
+    cluster.commit_text(second, "after").await;
     cluster.agree().await;
-    let all = said(stores[&second].as_ref()).await;
-    let acknowledged = said(stores[&first].as_ref()).await;
+    let all = applied_texts(stores[&second].as_ref()).await;
+    let acknowledged = applied_texts(stores[&first].as_ref()).await;
     assert!(acknowledged.len() >= 100 && all.starts_with(&acknowledged), "something is lost");
 
     stores[&first].set_unavailable(false);
     stores[&first].release_syncs();
     cluster.start(first).await;
-    cluster.say(first, "back").await;
+    cluster.commit_text(first, "back").await;
     cluster.agree().await;
-    assert_eq!(cluster.leader().await, second, "who came back disturbed nobody");
+    assert_eq!(cluster.leader().await, second, "the restarted node caused no election");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -119,15 +126,15 @@ async fn a_follower_whose_store_fails_stops_and_the_others_go_on() {
     let (mut cluster, stores) = cluster().await;
     let leader = cluster.leader().await;
     let follower = cluster.follower().await;
-    cluster.say(follower, "before").await;
+    cluster.commit_text(follower, "before").await;
     let term = cluster.status(leader).term;
     stores[&follower].set_unavailable(true);
     stopped(&mut cluster, follower).await;
-    cluster.say(leader, "with two of three").await;
+    cluster.commit_text(leader, "with two of three").await;
     assert_eq!((cluster.leader().await, cluster.status(leader).term), (leader, term));
     stores[&follower].set_unavailable(false);
     cluster.start(follower).await;
-    cluster.say(follower, "back").await;
+    cluster.commit_text(follower, "back").await;
     cluster.agree().await;
     assert_eq!((cluster.leader().await, cluster.status(leader).term), (leader, term));
 }
@@ -138,13 +145,13 @@ async fn a_cluster_of_one_stops_at_once_and_starts_again_with_everything() {
     let store = Arc::new(Memory::new(1));
     cluster.stores.insert(1, Arc::clone(&store) as Arc<dyn Store>);
     cluster.start(1).await;
-    cluster.say(1, "before").await;
+    cluster.commit_text(1, "before").await;
     store.set_unavailable(true);
     stopped(&mut cluster, 1).await;
     store.set_unavailable(false);
     cluster.start(1).await;
-    cluster.say(1, "after").await;
-    let all = said(store.as_ref()).await;
+    cluster.commit_text(1, "after").await;
+    let all = applied_texts(store.as_ref()).await;
     assert!(all.contains(&"before".into()) && all.contains(&"after".into()), "{all:?}");
 }
 
@@ -153,10 +160,10 @@ async fn a_node_without_its_lease_is_silent() {
     let (cluster, stores) = cluster().await;
     let leader = cluster.leader().await;
     let followers: Vec<u32> = (1..=3).filter(|node_id| *node_id != leader).collect();
-    cluster.say(leader, "before").await;
+    cluster.commit_text(leader, "before").await;
     cluster.agree().await;
     stores[&followers[0]].set_taken(true);
-    cluster.say(leader, "one of them is silent").await;
+    cluster.commit_text(leader, "one of them is silent").await;
     let lacks = |s: &NodeStatus| {
         let matched = |node_id| s.peers.iter().find(|p| p.seat == node_id && p.live)?.matched;
         let last = s.last.map(|id| id.index);
@@ -169,6 +176,6 @@ async fn a_node_without_its_lease_is_silent() {
         stores[&follower].set_taken(false);
     }
     let leader = cluster.leader().await;
-    cluster.say(leader, "after").await;
+    cluster.commit_text(leader, "after").await;
     cluster.agree().await;
 }

@@ -107,7 +107,7 @@ mod tests {
 
     /// The store deletes with each entry; the check deletes only after reading the whole log.
     #[test]
-    fn a_store_has_the_history_that_the_log_tells() {
+    fn a_store_has_the_history_that_a_replay_of_the_log_gives() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let is_told = |row: &Row| matches!(row.table, Table::History | Table::Exports);
         let sorted = |mut rows: Vec<Row>| {

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// Checks the exports to every cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Exports {
-    told: BTreeMap<LinkNumber, Exported>,
+    exported_to: BTreeMap<LinkNumber, Exported>,
     broken: Option<String>,
 }
 
@@ -22,18 +22,18 @@ impl Exports {
     pub(crate) fn take(&mut self, row: &Row) -> Result<(), WireError> {
         let (link, first) = stored::parse_exports_key(&row.key)?;
         let (before, items) = stored::decode_exports(row.value.clone())?;
-        let told = self.told.entry(link).or_default();
+        let exported_to = self.exported_to.entry(link).or_default();
         if self.broken.is_some() {
             return Ok(());
         }
-        let next = told.position.saturating_add(1);
+        let next = exported_to.position.saturating_add(1);
         if first != next {
             self.broken = Some(format!("link {link} has no position {next}"));
-        } else if before != told.hash {
+        } else if before != exported_to.hash {
             self.broken = Some(format!("link {link} has another hash before position {first}"));
         } else {
-            told.position = told.position.saturating_add(items.len() as u64);
-            told.hash = items.iter().fold(before, |hash, item| chain_hash(&hash, item));
+            exported_to.position = exported_to.position.saturating_add(items.len() as u64);
+            exported_to.hash = items.iter().fold(before, |hash, item| chain_hash(&hash, item));
         }
         Ok(())
     }
@@ -41,11 +41,12 @@ impl Exports {
     /// The first inconsistency within the exports, or between them and the state.
     #[must_use]
     pub(crate) fn end(&self, state: &State) -> Option<String> {
-        let told = |number| self.told.get(&number).copied().unwrap_or_default();
+        let exported_to = |number| self.exported_to.get(&number).copied().unwrap_or_default();
         let short = || {
-            let mut links = state.links().filter(|link| told(link.number) != link.exported);
+            let mut links = state.links().filter(|link| exported_to(link.number) != link.exported);
             let link = links.next()?;
-            let (number, has, last) = (link.number, told(link.number), link.exported.position);
+            let (number, has, last) =
+                (link.number, exported_to(link.number), link.exported.position);
             Some(if has.position == last {
                 format!("link {number} has another hash at position {last}")
             } else {
@@ -54,7 +55,7 @@ impl Exports {
         };
         let known = |number: &&LinkNumber| state.links().any(|link| link.number == **number);
         let stray = || {
-            let number = self.told.keys().find(|number| !known(number))?;
+            let number = self.exported_to.keys().find(|number| !known(number))?;
             Some(format!("there are messages for the unknown link {number}"))
         };
         self.broken.clone().or_else(short).or_else(stray)

@@ -142,13 +142,13 @@ pub(crate) fn check(
 }
 
 fn check_open(
-    left: &dyn StoppedStore,
+    stopped: &dyn StoppedStore,
     out: &mut dyn Out,
     decode: Decode<'_>,
     replay: bool,
 ) -> Result<Report, StoreError> {
-    let (head, entries) = (left.head(), left.entries());
-    let (mut state, contradiction) = rows::load(left.load()?);
+    let (head, entries) = (stopped.head(), stopped.entries());
+    let (mut state, contradiction) = rows::load(stopped.load()?);
     let from = head.checkpoint.applied.map_or(0, |applied| applied.index + 1);
     let mut report = Report {
         identity: head.identity,
@@ -167,8 +167,8 @@ fn check_open(
     };
     print::head(out, &report)?;
     print::state(out, &mut report, &state)?;
-    let history = follow(left, out, &mut report, &state)?;
-    report.broken = report.broken.or(history.end(&state)).or(noted(left, &head)?);
+    let history = scan_history(stopped, out, &mut report, &state)?;
+    report.broken = report.broken.or(history.end(&state)).or(check_recorded_hash(stopped, &head)?);
     if replay {
         let (how, broken) = verify::replay(&head, entries, &state, &history, decode)?;
         report.replay = Some(how);
@@ -180,20 +180,20 @@ fn check_open(
 }
 
 /// Prints and counts all messages, and checks the history for gaps.
-fn follow(
-    left: &dyn StoppedStore,
+fn scan_history(
+    stopped: &dyn StoppedStore,
     out: &mut dyn Out,
     report: &mut Report,
     state: &State,
 ) -> Result<verify::History, StoreError> {
     let (mut history, mut after) = (verify::History::new(state, report.held()), None);
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
-    while let Some((rows, place)) = left.export(after, applied.index)? {
+    while let Some((rows, place)) = stopped.export(after, applied.index)? {
         after = Some(place);
         for row in rows {
             match row.table {
                 Table::Exports => {
-                    history.told(&row)?;
+                    history.add_exports(&row)?;
                     continue;
                 }
                 Table::History => history.row(&row)?,
@@ -215,9 +215,12 @@ fn follow(
 }
 
 /// Checks that the hash stored for the last applied entry equals the checkpoint's hash.
-fn noted(left: &dyn StoppedStore, head: &StoreSummary) -> Result<Option<String>, StoreError> {
+fn check_recorded_hash(
+    stopped: &dyn StoppedStore,
+    head: &StoreSummary,
+) -> Result<Option<String>, StoreError> {
     let Some(applied) = head.checkpoint.applied else { return Ok(None) };
-    let same = left.hash_at(applied.index)? == Some(head.checkpoint.hash);
+    let same = stopped.hash_at(applied.index)? == Some(head.checkpoint.hash);
     let text =
         || format!("the rolling hash at entry {} differs from the recorded one", applied.index);
     Ok((!same).then(text))

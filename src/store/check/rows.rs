@@ -49,7 +49,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_and_members_that_fit_nothing_are_found() {
+    fn contradictory_rooms_and_members_are_found() {
         let mut sample = Sample::new();
         sample.found();
         sample.room();

@@ -7,7 +7,7 @@ use crate::chat::state::State;
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
-struct Seen {
+struct SeenSeqs {
     last: u64,
     /// The first and last seq of the last gap that touches each slot.
     gaps: BTreeMap<Slot, (u64, u64)>,
@@ -16,7 +16,7 @@ struct Seen {
 
 /// The seqs found in each conversation.
 #[derive(Debug, Default)]
-pub(crate) struct Seqs(BTreeMap<ConversationId, Seen>);
+pub(crate) struct Seqs(BTreeMap<ConversationId, SeenSeqs>);
 
 impl Seqs {
     /// Adds the next messages of a conversation.
@@ -35,7 +35,7 @@ impl Seqs {
     /// The first inconsistency within the history, or between it and the state. Messages may be
     /// missing outside these slots, and in those that the state calls incomplete.
     pub(crate) fn end(&self, state: &State, slots: Slots) -> Option<String> {
-        let (slots, none) = (slots - state.shards().incomplete, Seen::default());
+        let (slots, none) = (slots - state.shards().incomplete, SeenSeqs::default());
         let wrong = state.histories().find_map(|(id, last, space)| {
             let (seen, cut) = (self.0.get(&id).unwrap_or(&none), space.removed_upto);
             let first_missing = |(from, to): (u64, u64)| {

@@ -32,14 +32,14 @@ pub(crate) struct Survey {
 /// As [`super::check`].
 pub(crate) fn survey(place: &DataLocation) -> Result<Survey, StoreError> {
     match place {
-        DataLocation::Directory(dir) => look(&embedded::open_stopped(dir)?),
-        DataLocation::Database(place) => look(&*mongo::open_stopped(place)?),
+        DataLocation::Directory(dir) => survey_open(&embedded::open_stopped(dir)?),
+        DataLocation::Database(place) => survey_open(&*mongo::open_stopped(place)?),
     }
 }
 
-fn look(left: &dyn StoppedStore) -> Result<Survey, StoreError> {
-    let (head, entries) = (left.head(), left.entries());
-    let (state, contradiction) = rows::load(left.load()?);
+fn survey_open(stopped: &dyn StoppedStore) -> Result<Survey, StoreError> {
+    let (head, entries) = (stopped.head(), stopped.entries());
+    let (state, contradiction) = rows::load(stopped.load()?);
     let broken = head.broken.clone().or_else(|| verify::log(&head, entries)).or(contradiction);
     let StoreSummary { identity, bounds, vote, committed, checkpoint, .. } = head;
     let (meta, entries) = (state.meta().clone(), entries.values().cloned().collect());

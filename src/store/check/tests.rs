@@ -89,7 +89,7 @@ struct Scenario {
 }
 
 impl Scenario {
-    async fn told_to(store: &dyn Store) -> Self {
+    async fn written_to(store: &dyn Store) -> Self {
         let mut sample = Sample::new();
         let steps = [
             sample.found(),
@@ -133,8 +133,8 @@ impl Scenario {
     }
 }
 
-async fn is_found_whole(store: impl Store, place: DataLocation) {
-    let story = Scenario::told_to(&store).await;
+async fn is_found_consistent(store: impl Store, place: DataLocation) {
+    let story = Scenario::written_to(&store).await;
     drop(store);
     tokio::task::spawn_blocking(move || {
         let report = story.check(&place).unwrap();
@@ -148,20 +148,20 @@ async fn is_found_whole(store: impl Store, place: DataLocation) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_is_found_whole_and_replayed() {
+async fn a_directory_is_found_consistent_and_replayed() {
     let temp = tempfile::tempdir().unwrap();
     let dir = temp.path().join("data");
     let store = embedded::open(&dir, 1, None).unwrap();
-    is_found_whole(store, DataLocation::Directory(dir)).await;
+    is_found_consistent(store, DataLocation::Directory(dir)).await;
 }
 
 #[cfg(feature = "mongodb")]
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn a_database_is_found_whole_and_replayed() {
+async fn a_database_is_found_consistent_and_replayed() {
     let database = Database::fresh();
     let store = database.open(1).await.unwrap();
-    is_found_whole(store, DataLocation::Database(database.place(1))).await;
+    is_found_consistent(store, DataLocation::Database(database.place(1))).await;
 }
 
 async fn shows_nothing_deleted(store: impl Store, place: DataLocation) {
@@ -231,7 +231,7 @@ async fn inconsistencies_in_a_database_are_found() {
     for (collection, filter, change, found) in edits {
         let database = Database::fresh();
         let store = database.open(1).await.unwrap();
-        let story = Scenario::told_to(&store).await;
+        let story = Scenario::written_to(&store).await;
         drop(store);
         database.edit(collection, filter.clone(), change.clone()).await;
         let place = DataLocation::Database(database.place(1));

@@ -35,7 +35,10 @@ pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<u64, LogEntry>) -> Opt
     }
     if let Some(applied) = head.checkpoint.applied {
         if Some(applied) > last {
-            return Some(format!("the state has applied entry {}, which the log lacks", applied.index));
+            return Some(format!(
+                "the state has applied entry {}, which the log lacks",
+                applied.index
+            ));
         }
         if purged.is_some_and(|purged| purged.index > applied.index) {
             return Some(format!("the log begins after entry {}, the last applied", applied.index));
@@ -95,7 +98,7 @@ impl History {
     ///
     /// # Errors
     /// If the row cannot be decoded.
-    pub(super) fn told(&mut self, row: &Row) -> Result<(), StoreError> {
+    pub(super) fn add_exports(&mut self, row: &Row) -> Result<(), StoreError> {
         self.row(row)?;
         self.exports.take(row).map_err(unreadable)
     }
@@ -118,7 +121,7 @@ pub(crate) enum Replay {
     Whole,
     /// The log's first entries are purged, so the hash was only compared with the one stored for
     /// its entry.
-    Noted,
+    Recorded,
 }
 
 /// Applies the log from its first entry on, if it was never purged, and compares the results.
@@ -134,10 +137,10 @@ pub(super) fn replay(
 ) -> Result<(Replay, Option<String>), StoreError> {
     let Some(applied) = head.checkpoint.applied else { return Ok((Replay::Whole, None)) };
     if head.bounds.purged.is_some() {
-        return Ok((Replay::Noted, None));
+        return Ok((Replay::Recorded, None));
     }
     let (mut state, mut hash) = (State::default(), [0; 32]);
-    let (mut told, mut deletions) = (Vec::new(), Deletions::default());
+    let (mut replayed, mut deletions) = (Vec::new(), Deletions::default());
     for (index, entry) in entries.range(..=applied.index) {
         let (at_ms, commands) = decode(entry)?;
         let mut rows: Vec<Row> = Vec::new();
@@ -151,10 +154,10 @@ pub(super) fn replay(
         rows.retain(|row| matches!(row.table, Table::History | Table::Exports));
         // The order in which a store exports rows.
         rows.sort_by_key(|row| row.table);
-        told.append(&mut rows);
+        replayed.append(&mut rows);
     }
     let mut digest = Digest::default();
-    for row in told {
+    for row in replayed {
         digest.take(deletions.carried_out(row)?, &history.removals, history.complete)?;
     }
     let broken = if hash != head.checkpoint.hash {

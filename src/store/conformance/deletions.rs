@@ -57,7 +57,7 @@ pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
 
 /// Two stores with [`Sample::secrets`]. In the second one, the last secret has no seq yet in its
 /// room of the other cluster.
-pub(super) async fn before_the_last_place(source: &dyn Store, target: &dyn Store) -> Sample {
+pub(super) async fn with_an_unplaced_secret(source: &dyn Store, target: &dyn Store) -> Sample {
     let mut sample = Sample::new();
     let mut steps = sample.secrets();
     take_all(source, steps.clone()).await;
@@ -68,7 +68,7 @@ pub(super) async fn before_the_last_place(source: &dyn Store, target: &dyn Store
 
 pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &StoreKind) {
     let (source, target) = (Memory::new(2), place.open().await);
-    let mut sample = before_the_last_place(&source, &*target).await;
+    let mut sample = with_an_unplaced_secret(&source, &*target).await;
     take_all(&source, sample.deletions()).await;
     catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;

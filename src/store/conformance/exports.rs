@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 /// Checks a page of exports against `expected`; returns the first position and length of each
 /// value.
-fn told(page: &[(u64, Bytes)], expected: &[(ChainHash, Export)]) -> Vec<(u64, usize)> {
+fn checked_page(page: &[(u64, Bytes)], expected: &[(ChainHash, Export)]) -> Vec<(u64, usize)> {
     let mut at = None;
     let mut values = Vec::new();
     for (first, value) in page {
@@ -28,7 +28,7 @@ fn told(page: &[(u64, Bytes)], expected: &[(ChainHash, Export)]) -> Vec<(u64, us
 }
 
 /// All items that the steps export to the other cluster, each with the hash before it.
-fn all_told(steps: &[SampleEntry]) -> Vec<(ChainHash, Export)> {
+fn all_exports(steps: &[SampleEntry]) -> Vec<(ChainHash, Export)> {
     let mut all = Vec::new();
     let mut hash = ChainHash::default();
     for write in steps.iter().flat_map(|step| &step.writes) {
@@ -45,7 +45,7 @@ fn all_told(steps: &[SampleEntry]) -> Vec<(ChainHash, Export)> {
 
 /// Steps of which three export to the other cluster (three positions, one, and a read marker), with
 /// other entries between them.
-fn telling(sample: &mut Sample) -> Vec<SampleEntry> {
+fn exporting_entries(sample: &mut Sample) -> Vec<SampleEntry> {
     let mut steps = vec![sample.found(), sample.link(), sample.tell(&["1", "2", "3"])];
     steps.push(sample.send(&["to bob"]));
     steps.push(sample.tell(&["4"]));
@@ -57,8 +57,8 @@ fn telling(sample: &mut Sample) -> Vec<SampleEntry> {
 pub(super) async fn exports_are_paged(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
-    let steps = telling(&mut sample);
-    let all = all_told(&steps);
+    let steps = exporting_entries(&mut sample);
+    let all = all_exports(&steps);
     assert_eq!(all.len(), 5);
     assert_eq!(sample.exported(), 5);
     for step in steps {
@@ -68,7 +68,9 @@ pub(super) async fn exports_are_paged(place: &StoreKind) {
         if flushed {
             store.persist().await.unwrap();
         }
-        let page = async |from, bytes| told(&store.exports(EAST, from, bytes).await.unwrap(), &all);
+        let page = async |from, bytes| {
+            checked_page(&store.exports(EAST, from, bytes).await.unwrap(), &all)
+        };
         assert_eq!(page(1, 1 << 20).await, [(1, 3), (4, 1), (5, 1)]);
         assert_eq!(page(2, 1 << 20).await, [(1, 3), (4, 1), (5, 1)], "values are not cut");
         assert_eq!(page(3, 1 << 20).await, [(1, 3), (4, 1), (5, 1)]);
@@ -99,8 +101,8 @@ pub(super) async fn exports_are_paged(place: &StoreKind) {
 pub(super) async fn exports_round_trip(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
-    let steps = telling(&mut sample);
-    let all = all_told(&steps);
+    let steps = exporting_entries(&mut sample);
+    let all = all_exports(&steps);
     for step in steps {
         take(&*store, step).await.unwrap();
     }
@@ -117,11 +119,15 @@ pub(super) async fn exports_round_trip(place: &StoreKind) {
     let rows = brought.rows.iter().filter(is_history).cloned().collect();
     store.import(rows).await.unwrap();
     let page = store.exports(EAST, 1, 1 << 20).await.unwrap();
-    assert_eq!(told(&page, &all), [(1, 3), (4, 1), (5, 1)], "invisible until it is installed");
+    assert_eq!(
+        checked_page(&page, &all),
+        [(1, 3), (4, 1), (5, 1)],
+        "invisible until it is installed"
+    );
     let store = place.reopen(store).await;
     store.begin_import(false).await.unwrap();
     let page = store.exports(EAST, 1, 1 << 20).await.unwrap();
-    assert_eq!(told(&page, &all), [(1, 3), (4, 1), (5, 1)]);
+    assert_eq!(checked_page(&page, &all), [(1, 3), (4, 1), (5, 1)]);
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<Write>>());
     take(&*store, brought).await.unwrap();
     store.persist().await.unwrap();

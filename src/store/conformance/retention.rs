@@ -1,6 +1,6 @@
 //! No store keeps a row or a text of a message that retention has removed.
 
-use super::deletions::{before_the_last_place, check};
+use super::deletions::{check, with_an_unplaced_secret};
 use super::{StoreKind, catch_up, exported, filled};
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Body;
@@ -81,7 +81,7 @@ pub(super) async fn edits_of_a_removed_message_can_be_deleted(place: &StoreKind)
 pub(super) async fn a_snapshot_clears_the_export_of_a_removed_message(place: &StoreKind) {
     let (source, target) = (Memory::new(2), place.open().await);
     place.calm();
-    let mut sample = before_the_last_place(&source, &*target).await;
+    let mut sample = with_an_unplaced_secret(&source, &*target).await;
     cut_secrets(&source, &mut sample).await;
     sweep(&source, &sample).await;
     catch_up(&source, &*target, &sample, Slots::ALL).await;

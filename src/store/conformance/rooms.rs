@@ -7,7 +7,7 @@ use crate::store::Store;
 use crate::store::samples::{Sample, take};
 use crate::wire::stored;
 
-pub(super) async fn rooms_come_back(place: &StoreKind) {
+pub(super) async fn rooms_survive_a_restart(place: &StoreKind) {
     let store = place.open().await;
     let mut sample = Sample::new();
     let steps = [

@@ -157,13 +157,13 @@ pub(super) async fn rows_on_a_border_and_common_rows_are_not_shed(place: &StoreK
     assert_eq!(store.checkpoint(), sample.checkpoint);
 }
 
-pub(super) async fn a_part_equals_the_whole_while_slots_move(place: &StoreKind) {
+pub(super) async fn a_sharded_store_matches_a_full_one_while_slots_move(place: &StoreKind) {
     place.calm();
     moves(place, &mut StdRng::seed_from_u64(1), 4).await;
 }
 
 #[test]
-fn a_part_equals_the_whole_over_many_seeds() {
+fn a_sharded_store_matches_a_full_one_over_many_seeds() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     crate::chat::scripts::seeds(60, |rng| runtime.block_on(moves(&StoreKind::memory(), rng, 8)));
 }

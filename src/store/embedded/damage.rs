@@ -418,7 +418,7 @@ async fn a_failed_write_is_the_last_one() {
 }
 
 #[tokio::test]
-async fn a_directory_is_refused_to_strangers() {
+async fn a_directory_is_refused_to_other_processes_and_servers() {
     let temp = tempfile::tempdir().unwrap();
     let store = open(temp.path()).unwrap();
     let second = open(temp.path());

@@ -9,7 +9,7 @@
 //! ```
 
 use crate::chat::ids::{ClusterId, DeviceId};
-use crate::store::files::{self, attempt};
+use crate::store::files::{self, with_path};
 use crate::store::{Identity, StoreError};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write};
@@ -79,7 +79,7 @@ pub(super) fn lock(dir: &Path) -> Result<Lock, StoreError> {
         Err(error) if error.kind() == io::ErrorKind::IsADirectory => File::open(&path),
         opened => opened,
     };
-    let file = file.map_err(|error| attempt("open", &path, error))?;
+    let file = file.map_err(|error| with_path("open", &path, error))?;
     match file.try_lock() {
         Ok(()) => Ok(Lock(file)),
         Err(TryLockError::WouldBlock) => Err(in_use(dir)),
@@ -106,7 +106,7 @@ pub(super) fn inspect(dir: &Path) -> Result<DirectoryContents, StoreError> {
         Err(error) if files::is_damage(&error) => {
             return Err(corrupt(dir, "the identity file is damaged"));
         }
-        Err(error) => return Err(attempt("read", &dir.join(IDENTITY), error).into()),
+        Err(error) => return Err(with_path("read", &dir.join(IDENTITY), error).into()),
     };
     let identity = parse(&text).ok_or_else(|| corrupt(dir, "the identity file is damaged"))?;
     for (name, is_there) in [(GUARD, dir.join(GUARD).is_file()), (LOG, dir.join(LOG).is_dir())] {
@@ -144,7 +144,7 @@ pub(super) fn save(dir: &Path, identity: &Identity) -> io::Result<()> {
     });
     written
         .and_then(|()| fs::rename(&new, &path))
-        .map_err(|error| attempt("write", &path, error))?;
+        .map_err(|error| with_path("write", &path, error))?;
     files::sync(dir)
 }
 

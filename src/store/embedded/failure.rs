@@ -1,7 +1,7 @@
 //! Remembers the first failed write. Nothing is written after it, and every caller gets that error.
 
 use crate::store::StoreError;
-use crate::store::files::attempt;
+use crate::store::files::with_path;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -26,7 +26,7 @@ impl WriteFailure {
 
     /// Records a failed write; returns the error of the first one.
     pub(super) fn note(&self, error: io::Error) -> StoreError {
-        let error = attempt("write to", &self.dir, error);
+        let error = with_path("write to", &self.dir, error);
         self.first.get_or_init(|| (error.kind(), error.to_string()));
         self.check().err().unwrap_or(StoreError::Io(error))
     }
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_failure_is_told_to_all() {
+    fn every_caller_gets_the_first_failure() {
         let failure = WriteFailure::none(Path::new("/data"));
         assert!(failure.check().is_ok());
         let full = io::Error::from(ErrorKind::StorageFull);

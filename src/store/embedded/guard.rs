@@ -32,7 +32,7 @@ struct GuardShared {
 }
 
 struct GuardState {
-    marks: LogPromises,
+    promises: LogPromises,
     /// Counts truncations. An append that was queued before one must not raise `promises.last`
     /// after it.
     epoch: u64,
@@ -47,7 +47,7 @@ impl Guard {
         promises: LogPromises,
         failure: Arc<WriteFailure>,
     ) -> io::Result<Self> {
-        let now = GuardState { marks: promises, epoch: 0, dirty: false, stop: false };
+        let now = GuardState { promises, epoch: 0, dirty: false, stop: false };
         let shared = Arc::new(GuardShared {
             now: Mutex::new(now),
             wake: Condvar::new(),
@@ -69,9 +69,9 @@ impl Guard {
     /// Records that the log begins at index `start` and is on disk up to `last`.
     pub(super) fn note_durable(&self, epoch: u64, start: u64, last: LogId) {
         self.shared.change(|now| {
-            if now.epoch == epoch && now.marks.last < Some(last) {
-                now.marks.start = Some(start);
-                now.marks.last = Some(last);
+            if now.epoch == epoch && now.promises.last < Some(last) {
+                now.promises.start = Some(start);
+                now.promises.last = Some(last);
                 now.dirty = true;
             }
         });
@@ -80,8 +80,8 @@ impl Guard {
     /// Records a purge that is on disk.
     pub(super) fn note_purged(&self, upto: LogId) {
         self.shared.change(|now| {
-            now.marks.start = Some(upto.index + 1);
-            now.marks.purged = Some(upto);
+            now.promises.start = Some(upto.index + 1);
+            now.promises.purged = Some(upto);
             now.dirty = true;
         });
     }
@@ -89,7 +89,7 @@ impl Guard {
     /// See [`crate::store::Store::note_acknowledged`].
     pub(super) fn note_acknowledged(&self, node_id: u32, index: u64) {
         self.shared.change(|now| {
-            let known = now.marks.acknowledged.entry(node_id).or_default();
+            let known = now.promises.acknowledged.entry(node_id).or_default();
             now.dirty |= *known < index;
             *known = index.max(*known);
         });
@@ -97,12 +97,12 @@ impl Guard {
 
     /// See [`crate::store::Store::acknowledged`].
     pub(super) fn acknowledged(&self, node_id: u32) -> Option<u64> {
-        self.shared.lock().marks.acknowledged.get(&node_id).copied()
+        self.shared.lock().promises.acknowledged.get(&node_id).copied()
     }
 
     /// Durably records the vote, which is already in the log. Blocks for a sync.
     pub(super) fn save_vote(&self, vote: Vote) -> Result<(), StoreError> {
-        self.shared.lock().marks.vote = Some(vote);
+        self.shared.lock().promises.vote = Some(vote);
         self.shared.write()
     }
 
@@ -111,14 +111,14 @@ impl Guard {
         {
             let mut now = self.shared.lock();
             now.epoch += 1;
-            now.marks.last = now.marks.last.min(keep);
+            now.promises.last = now.promises.last.min(keep);
         }
         self.shared.write()
     }
 
     /// Durably records the cluster that the directory now belongs to. Blocks for a sync.
     pub(super) fn save_identity(&self, identity: &super::Identity) -> Result<(), StoreError> {
-        self.shared.lock().marks.set_identity(identity);
+        self.shared.lock().promises.set_identity(identity);
         self.shared.write()
     }
 
@@ -161,7 +161,7 @@ impl GuardShared {
         let promises = {
             let mut now = self.lock();
             now.dirty = false;
-            now.marks.clone()
+            now.promises.clone()
         };
         self.failure.check()?;
         file.write(&promises).map_err(|error| self.failure.note(error))

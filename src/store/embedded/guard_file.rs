@@ -231,13 +231,13 @@ mod tests {
     }
 
     #[test]
-    fn no_bytes_make_it_panic_or_hold_much() {
+    fn arbitrary_bytes_cause_no_panic_or_large_allocation() {
         let whole = |rng: &mut StdRng| {
             let mut body = rng.random::<u64>().to_be_bytes().to_vec();
             marks(rng.random()).encode(&mut body);
             Bytes::from(body)
         };
-        fuzz("no_bytes_make_it_panic_or_hold_much", |rng| {
+        fuzz("arbitrary_bytes_cause_no_panic_or_large_allocation", |rng| {
             let bytes = fuzz::bytes(rng, whole);
             let mut read = None;
             let held = fuzz::most_held(|| {

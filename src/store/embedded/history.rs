@@ -131,11 +131,11 @@ impl History {
         };
         for row in self.index.range(key(0, 0)..=key(index, u64::MAX)).rev() {
             let (key, value) = row.into_inner().map_err(failed)?;
-            let (table, told) =
-                tables::exports_key_value(key.get(1..).unwrap_or_default(), &value)?;
+            let (table, target_key) =
+                tables::indexed_row_key(key.get(1..).unwrap_or_default(), &value)?;
             // Exports are stored in `index` as well.
             if table == Table::History {
-                return Ok(Some(key_of(number(table), &told)));
+                return Ok(Some(key_of(number(table), &target_key)));
             }
         }
         Ok(None)
@@ -198,7 +198,7 @@ mod tests {
         }
         state.persist().unwrap();
         let ids = [sample.message(1), sample.message(2), sample.message(3)];
-        let found = || state.ask(|t| tables::changes(t, &ids, tables::DELETION)).unwrap();
+        let found = || state.query(|t| tables::changes(t, &ids, tables::DELETION)).unwrap();
         assert_eq!(found(), []);
         state.index_deletions().unwrap();
         assert_eq!(found().iter().map(|place| place.message.number).collect::<Vec<_>>(), [1, 3]);

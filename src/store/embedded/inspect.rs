@@ -3,7 +3,7 @@
 use super::dir::{self, DirectoryContents, GUARD, LOG, STATE, corrupt};
 use super::guard_file::SlotFile;
 use super::records::Scan;
-use super::recover::{LogAndState, LogExtent, sorted};
+use super::recover::{LogAndState, LogExtent, classify_errors};
 use super::state::StateStore;
 use crate::chat::ids::ConversationId;
 use crate::chat::write::Write;
@@ -36,19 +36,19 @@ pub(in crate::store) struct StoppedDirectory {
 /// `NotOurs` if a process uses the directory or it holds no data, `Corrupt` if it cannot be read.
 pub(in crate::store) fn open_stopped(dir: &Path) -> Result<StoppedDirectory, StoreError> {
     if !dir::holds_data(dir) {
-        return Err(nothing(dir));
+        return Err(no_data(dir));
     }
     files::make_private();
     let lock = dir::lock(dir)?;
-    sorted(dir, || inspect_locked(dir, lock))
+    classify_errors(dir, || inspect_locked(dir, lock))
 }
 
-fn nothing(dir: &Path) -> StoreError {
+fn no_data(dir: &Path) -> StoreError {
     StoreError::NotOurs(format!("{} holds no rustchat data", dir.display()))
 }
 
 fn inspect_locked(dir: &Path, lock: dir::Lock) -> Result<StoppedDirectory, StoreError> {
-    let DirectoryContents::Data(identity) = dir::inspect(dir)? else { return Err(nothing(dir)) };
+    let DirectoryContents::Data(identity) = dir::inspect(dir)? else { return Err(no_data(dir)) };
     let (_, promises) = SlotFile::read(&dir.join(GUARD))?
         .ok_or_else(|| corrupt(dir, "the guard file is damaged"))?;
     let log = Scan::read(&dir.join(LOG), true)?;
@@ -88,7 +88,7 @@ impl StoppedStore for StoppedDirectory {
     }
 
     fn load(&self) -> Result<Vec<Write>, StoreError> {
-        self.state.ask(tables::load)
+        self.state.query(tables::load)
     }
 
     fn export(
@@ -96,7 +96,7 @@ impl StoppedStore for StoppedDirectory {
         after: Option<(u64, ConversationId)>,
         upto: u64,
     ) -> Result<Option<Page>, StoreError> {
-        self.state.ask(|tables| tables::export(tables, after, upto, PAGE))
+        self.state.query(|tables| tables::export(tables, after, upto, PAGE))
     }
 
     fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {

@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_torn_journal_is_cut_and_the_log_brings_the_rest() {
+    async fn a_torn_journal_is_truncated_and_the_log_has_the_rest() {
         let temp = tempfile::tempdir().unwrap();
         let whole = temp.path().join("whole");
         let (sample, states) = filled(&whole).await;

@@ -157,7 +157,7 @@ mod tests {
         let number = |key: &Bytes| (table as u32, key.clone());
         let stop = rng.random_range(1..30_usize);
         let (got, rows, last, peeked) = state
-            .ask(|tables| {
+            .query(|tables| {
                 let (mut rows, mut peeked) = (Vec::new(), BTreeSet::new());
                 tables.peek(table, from.clone(), to.clone(), &mut |value| {
                     peeked.insert(Bytes::copy_from_slice(value));

@@ -4,7 +4,7 @@
 
 use super::failure::WriteFailure;
 use super::guard::Guard;
-use super::records::{Ballot, Done, Payload, Records, config, id, pair};
+use super::records::{Ballot, Payload, Records, SyncCallback, config, id, pair};
 use crate::limits::LOG_ENTRY_COST;
 use crate::store::record::{LogBounds, LogEntry, LogId, Vote};
 use crate::store::{OnDurable, StoreError, follows};
@@ -143,11 +143,11 @@ impl Log {
         self.changed(log, flushed)
     }
 
-    fn when_durable(&self, last: Option<LogId>, on_durable: OnDurable) -> Done {
+    fn when_durable(&self, last: Option<LogId>, on_durable: OnDurable) -> SyncCallback {
         let (guard, durable) = (Arc::clone(&self.guard), Arc::clone(&self.durable));
         let failure = Arc::clone(&self.failure);
         let (epoch, start) = (self.guard.epoch(), self.start.load(Ordering::Acquire));
-        Done::new(move |result| {
+        SyncCallback::new(move |result| {
             let result = result.map_err(|error| fail(&failure, &durable, error));
             if let (Ok(()), Some(last)) = (&result, last) {
                 guard.note_durable(epoch, start, last);
@@ -176,7 +176,8 @@ impl Log {
         let (done, wait) = mpsc::sync_channel(1);
         let changed = change(log);
         self.changed(log, changed)?;
-        let flushed = log.flush(true, Some(Done::new(move |result| drop(done.send(result)))));
+        let flushed =
+            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
         self.changed(log, flushed)?;
         Ok(wait)
     }
@@ -233,7 +234,8 @@ impl Log {
         let cut = log.truncate(from).map(drop);
         self.changed(log, cut)?;
         let (done, wait) = mpsc::sync_channel(1);
-        let flushed = log.flush(true, Some(Done::new(move |result| drop(done.send(result)))));
+        let flushed =
+            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
         self.changed(log, flushed)?;
         drop(inner);
         self.wait(&wait)

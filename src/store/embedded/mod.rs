@@ -120,7 +120,7 @@ impl Embedded {
         kind: &'static [u8],
     ) -> Result<Vec<EditPlace>, StoreError> {
         let ids = ids.to_vec();
-        self.blocking(move |inner| inner.state.ask(|t| tables::changes(t, &ids, kind))).await
+        self.blocking(move |inner| inner.state.query(|t| tables::changes(t, &ids, kind))).await
     }
 
     /// Runs a function that reads from the disk on this thread.
@@ -253,7 +253,7 @@ impl Store for Embedded {
     }
 
     async fn load(&self) -> Result<Vec<Write>, StoreError> {
-        self.blocking(|inner| inner.state.ask(tables::load)).await
+        self.blocking(|inner| inner.state.query(tables::load)).await
     }
 
     async fn history(
@@ -266,7 +266,7 @@ impl Store for Embedded {
         self.blocking(move |inner| {
             let page =
                 |t: &dyn tables::Tables| tables::history(t, conversation, (from, to), max_bytes);
-            inner.state.ask(page)
+            inner.state.query(page)
         })
         .await
     }
@@ -279,7 +279,7 @@ impl Store for Embedded {
         max_bytes: usize,
     ) -> Result<Matches, StoreError> {
         self.on_this_thread(|inner| {
-            inner.state.ask(|tables| tables::find(tables, conversation, seqs, probe, max_bytes))
+            inner.state.query(|tables| tables::find(tables, conversation, seqs, probe, max_bytes))
         })
     }
 
@@ -290,7 +290,7 @@ impl Store for Embedded {
         max_bytes: usize,
     ) -> Result<Vec<(u64, Bytes)>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.ask(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
+            inner.state.query(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
         })
         .await
     }
@@ -302,7 +302,7 @@ impl Store for Embedded {
         number: u64,
     ) -> Result<Option<SentIndex>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.ask(|tables| tables::sent_index(tables, device, group, number))
+            inner.state.query(|tables| tables::sent_index(tables, device, group, number))
         })
         .await
     }
@@ -317,7 +317,7 @@ impl Store for Embedded {
 
     async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
         let entries = entries.to_vec();
-        self.blocking(move |inner| inner.state.ask(|t| tables::exports_of(t, &entries))).await
+        self.blocking(move |inner| inner.state.query(|t| tables::exports_of(t, &entries))).await
     }
 
     async fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
@@ -331,7 +331,7 @@ impl Store for Embedded {
         max_bytes: usize,
     ) -> Result<Option<Page>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.ask(|tables| tables::export(tables, after, upto, max_bytes))
+            inner.state.query(|tables| tables::export(tables, after, upto, max_bytes))
         })
         .await
     }

@@ -31,7 +31,7 @@ impl raft_log::Types for Records {
     type LogId = (u64, u64);
     type LogPayload = Payload;
     type Vote = Ballot;
-    type Callback = Done;
+    type Callback = SyncCallback;
     type UserData = ();
 
     fn log_index(id: &(u64, u64)) -> u64 {
@@ -97,15 +97,15 @@ impl Decode for Ballot {
 
 /// Called once when a sync ends. If the sync thread dies it drops its queue, which counts as a
 /// failed sync.
-pub(super) struct Done(Option<Box<dyn FnOnce(io::Result<()>) + Send>>);
+pub(super) struct SyncCallback(Option<Box<dyn FnOnce(io::Result<()>) + Send>>);
 
-impl Done {
+impl SyncCallback {
     pub(super) fn new(call: impl FnOnce(io::Result<()>) + Send + 'static) -> Self {
         Self(Some(Box::new(call)))
     }
 }
 
-impl Callback for Done {
+impl Callback for SyncCallback {
     fn send(mut self, result: io::Result<()>) {
         if let Some(call) = self.0.take() {
             call(result);
@@ -113,7 +113,7 @@ impl Callback for Done {
     }
 }
 
-impl Drop for Done {
+impl Drop for SyncCallback {
     fn drop(&mut self) {
         if let Some(call) = self.0.take() {
             call(Err(io::Error::other("an earlier sync of the log failed")));

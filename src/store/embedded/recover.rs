@@ -31,12 +31,12 @@ pub(super) fn open(
     files::make_private();
     let lock = dir::lock(dir)?;
     files::tighten(dir)?;
-    sorted(dir, || open_locked(dir, lock, (node_id, cluster), chunk_bytes))
+    classify_errors(dir, || open_locked(dir, lock, (node_id, cluster), chunk_bytes))
 }
 
 /// Runs a read and separates damaged data from a failing disk, however the storage crates report
 /// it: they also panic on some damaged files.
-pub(super) fn sorted<T>(
+pub(super) fn classify_errors<T>(
     dir: &Path,
     read: impl FnOnce() -> Result<T, StoreError>,
 ) -> Result<T, StoreError> {
@@ -48,7 +48,7 @@ pub(super) fn sorted<T>(
         Err(StoreError::Io(error)) if error.kind() == io::ErrorKind::PermissionDenied => {
             Err(files::forbidden(dir).unwrap_or(error).into())
         }
-        Err(StoreError::Io(error)) => Err(files::attempt("read", dir, error).into()),
+        Err(StoreError::Io(error)) => Err(files::with_path("read", dir, error).into()),
         other => other,
     }
 }
@@ -241,10 +241,7 @@ impl LogExtent {
             return Err(format!("the log begins at {:?} instead of {start:?}", self.first));
         }
         if promises.purged > self.purged {
-            return Err(format!(
-                "the log has no record of its purge to {:?}",
-                promises.purged
-            ));
+            return Err(format!("the log has no record of its purge to {:?}", promises.purged));
         }
         let Some(last) = promises.last else { return Ok(()) };
         let purged = self.purged.is_some_and(|purged| purged.index >= last.index);
@@ -322,6 +319,9 @@ fn check_state(
 fn purge(log: &mut RaftLog<Records>, upto: LogId) -> io::Result<()> {
     let (done, wait) = mpsc::sync_channel(1);
     log.purge(pair(upto))?;
-    log.flush(true, Some(super::records::Done::new(move |result| drop(done.send(result)))))?;
+    log.flush(
+        true,
+        Some(super::records::SyncCallback::new(move |result| drop(done.send(result)))),
+    )?;
     wait.recv().unwrap_or_else(|_| Err(io::Error::other("no sync thread")))
 }

@@ -40,11 +40,11 @@ const JOURNAL: u64 = 64 << 20;
 /// may fill.
 const WORKERS: usize = 3;
 /// Time limit for finding the cause of a failed write, because the server waits for it.
-const EXPLAIN: Duration = Duration::from_secs(5);
+const EXPLAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of open files.
 const FILES: usize = 128;
 
-const MARK: [u8; 1] = [0];
+const CHECKPOINT: [u8; 1] = [0];
 const GENERATION: [u8; 2] = [0, 1];
 const INSTALLED: [u8; 2] = [0, 2];
 /// The table of hashes, numbered after those of [`Table`].
@@ -102,7 +102,7 @@ pub(super) fn failed(error: fjall::Error) -> StoreError {
     }
 }
 
-fn bad(what: &str) -> StoreError {
+fn corrupt_state(what: &str) -> StoreError {
     StoreError::Corrupt(format!(
         "the state on disk {what}; bring this server back with `rustchat serve --rejoin`"
     ))
@@ -113,7 +113,8 @@ fn drop_stale(db: &Database, used: u64) -> Result<u64, StoreError> {
     let mut highest = used;
     for name in db.list_keyspace_names() {
         let Some((_, generation)) = name.split_once('-') else { continue };
-        let generation = generation.parse().map_err(|_| bad("has an unknown keyspace"))?;
+        let generation =
+            generation.parse().map_err(|_| corrupt_state("has an unknown keyspace"))?;
         highest = highest.max(generation);
         if generation != used {
             let stale = db.keyspace(&name, KeyspaceCreateOptions::default).map_err(failed)?;
@@ -150,20 +151,22 @@ impl StateStore {
         let state = db.keyspace("state", small).map_err(failed)?;
         let generation = match state.get(GENERATION).map_err(failed)? {
             Some(bytes) => {
-                let bytes = bytes.as_ref().try_into().map_err(|_| bad("has a bad generation"))?;
+                let bytes =
+                    bytes.as_ref().try_into().map_err(|_| corrupt_state("has a bad generation"))?;
                 u64::from_be_bytes(bytes)
             }
             None => 0,
         };
-        let stored_mark = |key: &[u8]| match state.get(key).map_err(failed)? {
+        let stored_checkpoint = |key: &[u8]| match state.get(key).map_err(failed)? {
             Some(bytes) => stored::decode_checkpoint(Bytes::copy_from_slice(&bytes))
                 .map_err(tables::unreadable),
             None => Ok(Checkpoint::default()),
         };
-        let (checkpoint, installed) = (stored_mark(&MARK)?, stored_mark(&INSTALLED)?.applied);
+        let (checkpoint, installed) =
+            (stored_checkpoint(&CHECKPOINT)?, stored_checkpoint(&INSTALLED)?.applied);
         let history = History::open(&db, generation)?;
         if !history.reaches(&checkpoint)? {
-            return Err(bad("holds less history than was applied"));
+            return Err(corrupt_state("holds less history than was applied"));
         }
         let next_generation = drop_stale(&db, generation)? + 1;
         let open = OpenTables { db, state, history, import: None, installed, next_generation };
@@ -239,7 +242,7 @@ impl StateStore {
     }
 
     /// Runs a query on the tables.
-    pub(in crate::store) fn ask<T>(
+    pub(in crate::store) fn query<T>(
         &self,
         question: impl FnOnce(&dyn Tables) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
@@ -270,7 +273,7 @@ impl StateStore {
             let mut batch = open.db.batch();
             for row in newest(rows) {
                 if is_small(row.table) {
-                    return Err(bad("cannot import rows that are not history"));
+                    return Err(corrupt_state("cannot import rows that are not history"));
                 }
                 history.put(&mut batch, row);
             }
@@ -292,7 +295,7 @@ impl StateStore {
             let history = open.import.clone().unwrap_or_else(|| open.history.clone());
             let mut batch = open.db.batch();
             let mut kept: BTreeSet<Vec<u8>> =
-                [MARK.to_vec(), GENERATION.to_vec(), INSTALLED.to_vec()].into();
+                [CHECKPOINT.to_vec(), GENERATION.to_vec(), INSTALLED.to_vec()].into();
             for row in newest(state) {
                 let key = key_of(number(row.table), &row.key);
                 batch.insert(&open.state, key.clone(), row.value.as_ref());
@@ -312,7 +315,7 @@ impl StateStore {
             let encoded = stored::encode_checkpoint(&checkpoint);
             batch.insert(&open.state, GENERATION, history.generation.to_be_bytes());
             batch.insert(&open.state, INSTALLED, encoded.as_ref());
-            batch.insert(&open.state, MARK, encoded.as_ref());
+            batch.insert(&open.state, CHECKPOINT, encoded.as_ref());
             batch.durability(Some(PersistMode::SyncAll)).commit().map_err(failed)?;
             open.installed = checkpoint.applied;
             let replaced = open.import.take().is_some();
@@ -451,8 +454,8 @@ impl StateShared {
                 Ok(())
             });
             // The storage crates panic on some damaged files.
-            let written =
-                std::panic::catch_unwind(write).unwrap_or_else(|_| Err(bad("is damaged")));
+            let written = std::panic::catch_unwind(write)
+                .unwrap_or_else(|_| Err(corrupt_state("is damaged")));
             self.buffer.written(written.map_err(|error| self.explain(error)));
         }
     }
@@ -462,9 +465,9 @@ impl StateShared {
     fn explain(&self, error: StoreError) -> StoreError {
         let StoreError::Io(error) = error else { return error };
         if error.kind() != io::ErrorKind::Other {
-            return files::attempt("write to", &self.dir, error).into();
+            return files::with_path("write to", &self.dir, error).into();
         }
-        let until = Instant::now() + EXPLAIN;
+        let until = Instant::now() + EXPLAIN_TIMEOUT;
         let damage = self.with(|open| {
             let keyspaces = [&open.state, &open.history.index, open.history.runs()];
             for row in keyspaces.into_iter().flat_map(|keyspace| keyspace.iter()) {
@@ -477,7 +480,7 @@ impl StateShared {
         });
         match damage {
             Err(damage @ StoreError::Corrupt(_)) => damage,
-            _ => files::attempt("write to", &self.dir, error).into(),
+            _ => files::with_path("write to", &self.dir, error).into(),
         }
     }
 
@@ -490,7 +493,11 @@ impl StateShared {
                 batch.insert(open.keyspace(*table), key_of(*table, key), value.as_ref());
             }
             open.history.put_upto(&mut batch, &layer.checkpoint);
-            batch.insert(&open.state, MARK, stored::encode_checkpoint(&layer.checkpoint).as_ref());
+            batch.insert(
+                &open.state,
+                CHECKPOINT,
+                stored::encode_checkpoint(&layer.checkpoint).as_ref(),
+            );
             batch.commit().map_err(failed)
         })
     }

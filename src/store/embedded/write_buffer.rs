@@ -39,7 +39,7 @@ struct BufferInner {
     /// Start time of the last write.
     began: Option<Instant>,
     /// Number of callers waiting for everything to be written.
-    hurried: usize,
+    flush_waiters: usize,
     ended: bool,
     error: Option<StoreError>,
 }
@@ -68,7 +68,7 @@ impl BufferInner {
     /// Returns the error of the first failed write, or an error if the store is closed.
     fn check(&self) -> Result<(), StoreError> {
         match &self.error {
-            Some(error) => Err(again(error)),
+            Some(error) => Err(clone_error(error)),
             None if self.ended => Err(StoreError::Io(io::Error::other("the store is closed"))),
             None => Ok(()),
         }
@@ -84,7 +84,7 @@ impl WriteBuffer {
             fresh: Layer::default(),
             writing: None,
             began: None,
-            hurried: 0,
+            flush_waiters: 0,
             ended: false,
             error: None,
         };
@@ -154,13 +154,13 @@ impl WriteBuffer {
     /// The error of the failed write.
     pub(super) fn flush(&self) -> Result<(), StoreError> {
         let mut inner = self.lock();
-        inner.hurried += 1;
+        inner.flush_waiters += 1;
         self.more.notify_one();
         let upto = inner.checkpoint.applied;
         while inner.written < upto && !inner.ended {
             inner = wait(&self.done, inner);
         }
-        inner.hurried -= 1;
+        inner.flush_waiters -= 1;
         if inner.written < upto { inner.check() } else { Ok(()) }
     }
 
@@ -179,7 +179,7 @@ impl WriteBuffer {
                 return None;
             }
             let since = inner.began.map_or(WRITE_BUFFER_INTERVAL, |began| began.elapsed());
-            let due = inner.hurried > 0 || inner.fresh.bytes >= WRITE_BUFFER_STEP;
+            let due = inner.flush_waiters > 0 || inner.fresh.bytes >= WRITE_BUFFER_STEP;
             if inner.fresh.rows.is_empty() {
                 inner = wait(&self.more, inner);
             } else if due || since >= WRITE_BUFFER_INTERVAL {
@@ -258,7 +258,7 @@ impl WriteBuffer {
     }
 }
 
-fn again(error: &StoreError) -> StoreError {
+fn clone_error(error: &StoreError) -> StoreError {
     match error {
         StoreError::Io(error) => StoreError::Io(io::Error::new(error.kind(), error.to_string())),
         StoreError::Corrupt(text) => StoreError::Corrupt(text.clone()),
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_that_was_there_changes_nothing_and_nonsense_is_empty() {
+    fn an_old_checkpoint_changes_nothing_and_inverted_ranges_are_empty() {
         let buffer = WriteBuffer::new(mark(5));
         buffer.push(mark(5), [row(1, "a", "late")]).unwrap();
         assert_eq!((value(&buffer, "a"), buffer.checkpoint()), (None, mark(5)));

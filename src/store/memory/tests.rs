@@ -31,7 +31,7 @@ async fn held_syncs_come_in_order_when_released() {
 }
 
 #[tokio::test]
-async fn a_fault_comes_once_and_lasts() {
+async fn an_injected_fault_fails_all_later_writes() {
     let store = Memory::new(1);
     append(&store, vec![entry(1, 0)]).await.unwrap();
     store.fail_next_append();

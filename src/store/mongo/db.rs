@@ -1,10 +1,10 @@
 //! Commands to the database. Every write waits until it is durable on a majority; a command whose
 //! outcome is unknown is retried with the same IDs for a limited time.
 
+use super::errors::{DatabaseError, checked, classify, code, wrong_url};
 use super::fields;
 use super::primary::Primary;
-use super::read::Pace;
-use super::trouble::{DatabaseError, checked, code, trouble, wrong_url};
+use super::read::Throughput;
 use crate::limits::{STORE_ATTEMPT, STORE_TIMEOUT};
 use crate::store::StoreError;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
@@ -41,7 +41,7 @@ pub(super) struct Db {
     /// Whether this process has used the database before, in which case a refused login counts as
     /// temporary.
     known: AtomicBool,
-    pub(super) pace: Pace,
+    pub(super) pace: Throughput,
     primary: Primary,
     write_concern: OnceCell<Document>,
     /// The database's hosts, for error messages.
@@ -59,7 +59,7 @@ pub(super) struct Updated {
 }
 
 /// The hosts of the URL, without user and password.
-fn shown(options: &ClientOptions) -> String {
+fn host_list(options: &ClientOptions) -> String {
     let hosts: Vec<String> = options.hosts.iter().map(ToString::to_string).collect();
     hosts.join(",")
 }
@@ -99,7 +99,7 @@ impl Db {
     /// `NotOurs` if the options are invalid.
     pub(super) fn new(mut options: ClientOptions, name: &str) -> Result<Self, StoreError> {
         let name = options.default_database.clone().unwrap_or_else(|| name.to_owned());
-        let hosts = shown(&options);
+        let hosts = host_list(&options);
         tracing::debug!(hosts, database = name, "the database");
         let primary = Primary::follow(&mut options);
         let client = Client::with_options(options).map_err(|error| wrong_url(&error))?;
@@ -108,7 +108,7 @@ impl Db {
             client,
             database,
             known: AtomicBool::new(false),
-            pace: Pace::default(),
+            pace: Throughput::default(),
             primary,
             write_concern: OnceCell::new(),
             hosts,
@@ -151,7 +151,7 @@ impl Db {
                     refused = Some(error);
                     why
                 }
-                Ok(Err(DatabaseError::Again(why))) => {
+                Ok(Err(DatabaseError::Retry(why))) => {
                     refused = None;
                     why
                 }
@@ -179,7 +179,7 @@ impl Db {
         self.with_retries(|_| async {
             #[cfg(test)]
             self.tap.pass(command).map_err(DatabaseError::Final)?;
-            checked(self.database.run_raw_command(raw.clone()).await.map_err(trouble)?)
+            checked(self.database.run_raw_command(raw.clone()).await.map_err(classify)?)
         })
         .await
     }
@@ -187,7 +187,7 @@ impl Db {
     /// The write concern that makes a write durable on this kind of server.
     pub(super) async fn durable(&self) -> Result<Document, StoreError> {
         let hello =
-            |_| async { self.database.run_command(doc! { "isMaster": 1 }).await.map_err(trouble) };
+            |_| async { self.database.run_command(doc! { "isMaster": 1 }).await.map_err(classify) };
         // Boxed, because it runs once and would enlarge the future of every write.
         let ask = || Box::pin(async { Ok(fields::durable(&self.with_retries(hello).await?)) });
         self.write_concern.get_or_try_init(ask).await.cloned()
@@ -202,7 +202,7 @@ impl Db {
     }
 
     pub(super) async fn collections(&self) -> Result<Vec<String>, StoreError> {
-        let list = |_| async { self.database.list_collection_names().await.map_err(trouble) };
+        let list = |_| async { self.database.list_collection_names().await.map_err(classify) };
         self.with_retries(list).await
     }
 
@@ -231,7 +231,7 @@ impl Db {
                 Ok(reply) => checked(reply).map(drop),
                 // An earlier attempt, whose answer was lost, has renamed it.
                 Err(error) if code(&error) == Some(NO_SUCH_COLLECTION) => Ok(()),
-                Err(error) => Err(trouble(error)),
+                Err(error) => Err(classify(error)),
             }
         };
         self.with_retries(rename).await
@@ -239,7 +239,7 @@ impl Db {
 
     /// Deletes the whole database.
     pub(super) async fn remove(&self) -> Result<(), StoreError> {
-        self.with_retries(|_| async { self.database.drop().await.map_err(trouble) }).await
+        self.with_retries(|_| async { self.database.drop().await.map_err(classify) }).await
     }
 
     /// Inserts documents; returns those whose `_id` or other unique key already exists.

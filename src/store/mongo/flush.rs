@@ -9,8 +9,8 @@ use super::documents::{self, Directory};
 use super::exports;
 use super::fence;
 use super::fields::{EXPORTS, HASHES, MEMBERS, MESSAGES, SMALL, WRITTEN, hex, int};
-use super::history::Counts;
-use super::lease::{End, Lease};
+use super::history::ValidRange;
+use super::lease::{FatalError, Lease};
 use super::messages;
 use super::rooms;
 use super::state::{StateChange, StateWriter};
@@ -40,7 +40,7 @@ const MARKED: u64 = 5000;
 pub(super) struct Flush {
     pub(super) db: Arc<Db>,
     pub(super) lease: Arc<Lease>,
-    pub(super) end: End,
+    pub(super) fatal: FatalError,
     pub(super) state: Arc<StateWriter>,
     /// Number of the first write whose history documents are valid.
     pub(super) since: AtomicU64,
@@ -76,7 +76,7 @@ impl Flush {
                 }
             }
             if let Err(error) = self.flush(&steps).await {
-                drop(self.end.note(error));
+                drop(self.fatal.note(error));
                 return;
             }
             // Pauses, so that entries that arrive meanwhile are flushed together, unless a caller
@@ -89,7 +89,7 @@ impl Flush {
     }
 
     async fn flush(&self, steps: &[Arc<StateChange>]) -> Result<(), StoreError> {
-        self.end.check()?;
+        self.fatal.check()?;
         let Some(last) = steps.last() else { return Ok(()) };
         let mut names = self.names.lock().await;
         steps.iter().flat_map(|step| &step.writes).for_each(|write| names.learn(write));
@@ -110,8 +110,8 @@ impl Flush {
     }
 
     /// Selects the valid documents of history among those of entries up to `upto`.
-    pub(super) fn counts(&self, upto: u64) -> Counts {
-        Counts { upto, since: self.since.load(Ordering::Relaxed) }
+    pub(super) fn valid_range(&self, upto: u64) -> ValidRange {
+        ValidRange { upto, since: self.since.load(Ordering::Relaxed) }
     }
 
     pub(super) async fn put_messages(&self, documents: Vec<Document>) -> Result<(), StoreError> {

@@ -24,20 +24,20 @@ use std::collections::BTreeMap;
 /// Approximate size of a message in a snapshot besides its text, in bytes.
 const MESSAGE_BYTES: usize = 100;
 /// Maximum number of edits that are found at a time.
-const EDITS: u32 = 1 << 20;
+const MAX_EDITS: u32 = 1 << 20;
 /// Maximum number of messages or log entries that one query names.
-const NAMED: usize = 1000;
+const IDS_PER_QUERY: usize = 1000;
 
 /// Selects the valid documents of history.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Counts {
+pub(super) struct ValidRange {
     /// Log index of the last valid entry.
     pub(super) upto: u64,
     /// Number of the first valid write: earlier ones belong to a history that was replaced.
     pub(super) since: u64,
 }
 
-impl Counts {
+impl ValidRange {
     fn includes(&self, document: &Document) -> bool {
         fence::written(document) >= self.since
     }
@@ -69,7 +69,7 @@ pub(super) type Values = (Vec<(u64, Bytes)>, bool);
 /// (at least one). Values are never split. Also returns whether there may be more.
 pub(super) async fn history(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     conversation: ConversationId,
     (from, to): (u64, u64),
     max_bytes: usize,
@@ -77,7 +77,7 @@ pub(super) async fn history(
     let key = |seq| messages::key(conversation, seq);
     let from_here = doc! { "_id": { "$gte": key(from), "$lte": key(u64::MAX) } };
     let until = past_the_page(to, max_bytes);
-    let (mut found, cut) = counts.find(db, MESSAGES, from_here, "_id", until).await?;
+    let (mut found, cut) = valid.find(db, MESSAGES, from_here, "_id", until).await?;
     let Some(first) = found.first() else { return Ok((Vec::new(), false)) };
     let first = messages::place(first)?;
     if first.seq > to {
@@ -86,11 +86,11 @@ pub(super) async fn history(
     if first.first < first.seq {
         // The first value begins before `from`.
         let before = doc! { "_id": { "$gte": key(first.first), "$lt": key(first.seq) } };
-        let (mut head, _) = counts.find(db, MESSAGES, before, "_id", |_| false).await?;
+        let (mut head, _) = valid.find(db, MESSAGES, before, "_id", |_| false).await?;
         head.append(&mut found);
         found = head;
     }
-    let error = match values(&found, counts.upto, to, max_bytes) {
+    let error = match values(&found, valid.upto, to, max_bytes) {
         Ok(page) => return Ok((page, cut)),
         Err(error) => error,
     };
@@ -105,9 +105,9 @@ pub(super) async fn history(
             break;
         } else if let (0, Some(last)) = (whole, value.last()) {
             let rest = (messages::place(last)?.seq + 1, to);
-            return Box::pin(history(db, counts, conversation, rest, max_bytes)).await;
+            return Box::pin(history(db, valid, conversation, rest, max_bytes)).await;
         } else {
-            return Ok((values(&found[..whole], counts.upto, to, max_bytes)?, true));
+            return Ok((values(&found[..whole], valid.upto, to, max_bytes)?, true));
         }
     }
     Err(error)
@@ -160,7 +160,7 @@ fn values(
 /// searched. If they have more than `max_bytes`, only a part of the newest ones is searched.
 pub(super) async fn find(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     conversation: ConversationId,
     (mut from, to): (u64, u64),
     probe: &Probe,
@@ -169,7 +169,7 @@ pub(super) async fn find(
     loop {
         let (first, last) = (messages::key(conversation, from), messages::key(conversation, to));
         let mut filter = doc! {
-            "_id": { "$gte": first, "$lte": last }, "entry": { "$lte": int(counts.upto) },
+            "_id": { "$gte": first, "$lte": last }, "entry": { "$lte": int(valid.upto) },
             "text": text_filter(probe.pattern()),
         };
         if let Some(sender) = probe.sender() {
@@ -181,7 +181,7 @@ pub(super) async fn find(
             bytes += body_bytes(document) + MESSAGE_BYTES;
             bytes > max_bytes && !is_alone
         };
-        let (found, cut) = counts.find(db, MESSAGES, filter, "_id", until).await?;
+        let (found, cut) = valid.find(db, MESSAGES, filter, "_id", until).await?;
         if cut {
             // Too many matches: search only the newer half.
             from = to - (to - from) / 2;
@@ -236,17 +236,17 @@ pub(super) async fn time_of(
 /// there may be more.
 pub(super) async fn exports(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     link: LinkNumber,
     from: u64,
     max_bytes: usize,
 ) -> Result<Values, StoreError> {
     let key = |position| exports::key(link, position);
     let mut before = doc! {
-        "_id": { "$gte": key(0), "$lte": key(from) }, "entry": { "$lte": int(counts.upto) },
+        "_id": { "$gte": key(0), "$lte": key(from) }, "entry": { "$lte": int(valid.upto) },
     };
-    if counts.since > 0 {
-        before.insert(WRITTEN, doc! { "$gte": int(counts.since) });
+    if valid.since > 0 {
+        before.insert(WRITTEN, doc! { "$gte": int(valid.since) });
     }
     let Some(head) = db.one(EXPORTS, before, doc! { "_id": -1 }).await? else {
         return Ok((Vec::new(), false));
@@ -261,10 +261,10 @@ pub(super) async fn exports(
         bytes += export_bytes(document);
         next && full
     };
-    let (found, cut) = counts.find(db, EXPORTS, from_here, "_id", until).await?;
+    let (found, cut) = valid.find(db, EXPORTS, from_here, "_id", until).await?;
     let places = found.iter().map(exports::place).collect::<Result<Vec<_>, _>>()?;
     let (mut page, mut at) = (Vec::new(), 0);
-    while let Some(place) = places.get(at).filter(|place| place.entry <= counts.upto) {
+    while let Some(place) = places.get(at).filter(|place| place.entry <= valid.upto) {
         let rest = places.iter().skip(at);
         let count = rest.take_while(|other| other.first == place.first).count();
         let rows = exports::rows(found.get(at..at + count).unwrap_or_default())?;
@@ -285,7 +285,7 @@ fn export_bytes(document: &Document) -> usize {
 /// See [`crate::store::Store::sent_index`].
 pub(super) async fn sent_index(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     device: DeviceId,
     group: Group,
     number: u64,
@@ -294,24 +294,24 @@ pub(super) async fn sent_index(
         "device": device.to_string(), "group": int(group.into()), "number": int(number),
     };
     let Some(document) = db.one(MESSAGES, filter, doc! {}).await? else { return Ok(None) };
-    let there = counts.includes(&document) && messages::place(&document)?.entry <= counts.upto;
+    let there = valid.includes(&document) && messages::place(&document)?.entry <= valid.upto;
     there.then(|| messages::sent_index(&document)).transpose()
 }
 
 /// See [`crate::store::Store::edits`].
 pub(super) async fn edits(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     edited: &[MessageId],
 ) -> Result<Vec<EditPlace>, StoreError> {
-    let mut all = changes(db, counts, edited, KIND_EDIT).await?;
-    for ids in edited.chunks(NAMED) {
+    let mut all = changes(db, valid, edited, KIND_EDIT).await?;
+    for ids in edited.chunks(IDS_PER_QUERY) {
         let filter = doc! { exports::WRITTEN_IDS: one_of(ids) };
-        let found = db.some(EXPORTS, &filter, None, &doc! {}, EDITS).await?;
-        for document in found.iter().filter(|document| counts.includes(document)) {
+        let found = db.some(EXPORTS, &filter, None, &doc! {}, MAX_EDITS).await?;
+        for document in found.iter().filter(|document| valid.includes(document)) {
             let place = exports::place(document)?;
             let (conversation, seq) = (place.conversation(), place.position);
-            let here = exports::written(document, ids).filter(|_| place.entry <= counts.upto);
+            let here = exports::written(document, ids).filter(|_| place.entry <= valid.upto);
             all.extend(here.map(|message| EditPlace { message, conversation, seq }));
         }
     }
@@ -321,10 +321,10 @@ pub(super) async fn edits(
 /// See [`crate::store::Store::deletions`].
 pub(super) async fn deletions(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     deleted: &[MessageId],
 ) -> Result<Vec<EditPlace>, StoreError> {
-    changes(db, counts, deleted, KIND_DELETION).await
+    changes(db, valid, deleted, KIND_DELETION).await
 }
 
 fn one_of(ids: &[MessageId]) -> Document {
@@ -334,18 +334,18 @@ fn one_of(ids: &[MessageId]) -> Document {
 /// Finds the bodies of one kind that refer to these messages.
 async fn changes(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     changed: &[MessageId],
     kind: u32,
 ) -> Result<Vec<EditPlace>, StoreError> {
     let mut all = Vec::new();
-    for ids in changed.chunks(NAMED) {
+    for ids in changed.chunks(IDS_PER_QUERY) {
         let filter = doc! { "refers_to": one_of(ids), "kind": int(kind.into()) };
-        let found = db.some(MESSAGES, &filter, None, &doc! {}, EDITS).await?;
-        for document in found.iter().filter(|document| counts.includes(document)) {
+        let found = db.some(MESSAGES, &filter, None, &doc! {}, MAX_EDITS).await?;
+        for document in found.iter().filter(|document| valid.includes(document)) {
             let MessagePosition { entry, conversation, seq, .. } = messages::place(document)?;
             let body = messages::alone(document)?.bodies.into_iter().next();
-            let message = body.and_then(|body| body.refers_to).filter(|_| entry <= counts.upto);
+            let message = body.and_then(|body| body.refers_to).filter(|_| entry <= valid.upto);
             all.extend(message.map(|message| EditPlace { message, conversation, seq }));
         }
     }
@@ -355,13 +355,13 @@ async fn changes(
 /// See [`crate::store::Store::exports_of`].
 pub(super) async fn exports_of(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     entries: &[u64],
 ) -> Result<Vec<Row>, StoreError> {
     let mut rows = Vec::new();
-    for entries in entries.chunks(NAMED) {
-        let filter = doc! { "entry": { "$in": ints(entries), "$lte": int(counts.upto) } };
-        let (found, _) = counts.find(db, EXPORTS, filter, "entry", |_| false).await?;
+    for entries in entries.chunks(IDS_PER_QUERY) {
+        let filter = doc! { "entry": { "$in": ints(entries), "$lte": int(valid.upto) } };
+        let (found, _) = valid.find(db, EXPORTS, filter, "entry", |_| false).await?;
         for documents in exports::by_link(found)?.values() {
             for row in documents.chunk_by(|a, b| a.get("first") == b.get("first")) {
                 rows.extend(exports::rows(row)?);
@@ -375,11 +375,11 @@ pub(super) async fn exports_of(
 /// See [`crate::store::Store::hash_at`].
 pub(super) async fn hash_at(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     index: u64,
 ) -> Result<Option<[u8; 32]>, StoreError> {
     let found = db.one(HASHES, doc! { "_id": int(index) }, doc! {}).await?;
-    let Some(document) = found.filter(|document| counts.includes(document)) else {
+    let Some(document) = found.filter(|document| valid.includes(document)) else {
         return Ok(None);
     };
     FieldReader { collection: HASHES, document: &document }.hex("hash").map(Some)
@@ -388,23 +388,23 @@ pub(super) async fn hash_at(
 /// See [`crate::store::Store::export`].
 pub(super) async fn export(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     after: Option<(u64, ConversationId)>,
     max_bytes: usize,
 ) -> Result<Option<Page>, StoreError> {
     let page = (after, max_bytes);
-    let (messages, end) = entries(db, counts, MESSAGES, page, |document| {
+    let (messages, end) = entries(db, valid, MESSAGES, page, |document| {
         let place = messages::place(document)?;
         Ok((place.entry, place.conversation, body_bytes(document) + MESSAGE_BYTES))
     })
     .await?;
-    let (told, told_end) = entries(db, counts, EXPORTS, page, |document| {
+    let (exported, exported_end) = entries(db, valid, EXPORTS, page, |document| {
         let place = exports::place(document)?;
         Ok((place.entry, place.conversation(), export_bytes(document)))
     })
     .await?;
     // Only entries that are complete in both collections.
-    pages(db, messages, told, after, end.min(told_end)).await
+    pages(db, messages, exported, after, end.min(exported_end)).await
 }
 
 /// Documents by log index.
@@ -414,13 +414,13 @@ type Entries = BTreeMap<u64, Vec<Document>>;
 /// `after`. Also returns the last entry that is complete.
 async fn entries(
     db: &Db,
-    counts: Counts,
+    valid: ValidRange,
     collection: &str,
     (after, max_bytes): (Option<(u64, ConversationId)>, usize),
     place: impl Fn(&Document) -> Result<(u64, ConversationId, usize), StoreError> + Send + Sync + Copy,
 ) -> Result<(Entries, u64), StoreError> {
     let from = after.map_or(0, |(index, _)| index);
-    let filter = doc! { "entry": { "$gte": int(from), "$lte": int(counts.upto) } };
+    let filter = doc! { "entry": { "$gte": int(from), "$lte": int(valid.upto) } };
     let (mut bytes, mut entry) = (0, None);
     // Stops at the first document of a new entry after the page is full.
     let until = |document: &Document| {
@@ -433,7 +433,7 @@ async fn entries(
         }
         next && full
     };
-    let (found, cut) = counts.find(db, collection, filter, "entry", until).await?;
+    let (found, cut) = valid.find(db, collection, filter, "entry", until).await?;
     let mut all = Entries::new();
     for document in found {
         all.entry(place(&document)?.0).or_default().push(document);
@@ -445,7 +445,7 @@ async fn entries(
 async fn pages(
     db: &Db,
     mut messages: Entries,
-    told: Entries,
+    exported: Entries,
     after: Option<(u64, ConversationId)>,
     end: u64,
 ) -> Result<Option<Page>, StoreError> {
@@ -460,7 +460,7 @@ async fn pages(
             }
         }
     }
-    for (entry, documents) in told.into_iter().take_while(|(entry, _)| *entry <= end) {
+    for (entry, documents) in exported.into_iter().take_while(|(entry, _)| *entry <= end) {
         for (room, documents) in exports::by_link(documents)? {
             if Some((entry, room)) > after {
                 all.insert((entry, room), exports::rows(&documents)?);

@@ -3,7 +3,7 @@
 use super::applied::{self, Applied};
 use super::db::Db;
 use super::fields::{self, FieldReader, NODE};
-use super::history::Counts;
+use super::history::ValidRange;
 use super::{DatabaseLocation, database_name, flush, history, log, owner};
 use crate::chat::ids::ConversationId;
 use crate::chat::write::Write;
@@ -44,7 +44,7 @@ pub(in crate::store) fn open_stopped(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (db, node) = runtime.block_on(async {
         let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
-        let node = at_rest(&db).await?;
+        let node = unused_node_document(&db).await?;
         Ok::<_, StoreError>((db, node))
     })?;
     let (head, entries, state) = runtime.block_on(read(&db, &node))?;
@@ -53,7 +53,7 @@ pub(in crate::store) fn open_stopped(
 }
 
 /// The node's document, if no process uses the database.
-async fn at_rest(db: &Db) -> Result<Document, StoreError> {
+async fn unused_node_document(db: &Db) -> Result<Document, StoreError> {
     let look = || db.one(NODE, doc! { "_id": owner::ID }, doc! {});
     let nothing = || StoreError::NotOurs(format!("database {} holds no rustchat data", db.name()));
     let before = look().await?.ok_or_else(nothing)?;
@@ -129,12 +129,12 @@ impl StoppedStore for StoppedDatabase {
         after: Option<(u64, ConversationId)>,
         upto: u64,
     ) -> Result<Option<Page>, StoreError> {
-        let counts = Counts { upto, since: self.since };
-        self.runtime.block_on(history::export(&self.db, counts, after, PAGE))
+        let valid = ValidRange { upto, since: self.since };
+        self.runtime.block_on(history::export(&self.db, valid, after, PAGE))
     }
 
     fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
-        let counts = Counts { upto: index, since: self.since };
-        self.runtime.block_on(history::hash_at(&self.db, counts, index))
+        let valid = ValidRange { upto: index, since: self.since };
+        self.runtime.block_on(history::hash_at(&self.db, valid, index))
     }
 }

@@ -30,7 +30,7 @@ struct Import {
     /// Number of the write that began the import.
     since: u64,
     /// Whether all earlier history becomes invalid.
-    anew: bool,
+    replaces_all: bool,
 }
 
 /// The current import.
@@ -39,7 +39,7 @@ pub(super) struct Importing(Mutex<Import>);
 
 impl Default for Importing {
     fn default() -> Self {
-        Self(Mutex::new(Import { how: Install::InPlace, since: 0, anew: false }))
+        Self(Mutex::new(Import { how: Install::InPlace, since: 0, replaces_all: false }))
     }
 }
 
@@ -96,7 +96,7 @@ impl Flush {
         let empty = self.db.one(MESSAGES, doc! {}, doc! {}).await?.is_none()
             && self.db.one(EXPORTS, doc! {}, doc! {}).await?.is_none();
         let how = if all && !empty { Install::Replace } else { Install::InPlace };
-        importing.set(Import { how, since: self.lease.number(), anew: all });
+        importing.set(Import { how, since: self.lease.number(), replaces_all: all });
         Ok(())
     }
 
@@ -109,8 +109,8 @@ impl Flush {
         // The names arrive with the state, at the end.
         let mut documents = flush::messages_in(rows.iter(), None)?;
         documents.iter_mut().for_each(|document| drop(document.insert("imported", true)));
-        let mut told = exports::documents_in(rows.iter())?;
-        told.iter_mut().for_each(|document| drop(document.insert("imported", true)));
+        let mut exported = exports::documents_in(rows.iter())?;
+        exported.iter_mut().for_each(|document| drop(document.insert("imported", true)));
         let exports = match importing.get().how {
             Install::InPlace => {
                 self.put_messages(documents).await?;
@@ -121,7 +121,7 @@ impl Flush {
                 INCOMING_EXPORTS
             }
         };
-        fence::put(&self.db, &self.lease, exports, told).await
+        fence::put(&self.db, &self.lease, exports, exported).await
     }
 
     /// See [`crate::store::Store::install`].
@@ -133,21 +133,21 @@ impl Flush {
     ) -> Result<(), StoreError> {
         self.state.persist().await?;
         let mut names = self.names.lock().await;
-        let Import { how, since, anew } = importing.get();
+        let Import { how, since, replaces_all } = importing.get();
         self.empty(INCOMING_STATE).await?;
         let staged = self.lease.number();
         fence::put(&self.db, &self.lease, INCOMING_STATE, applied::numbered(state)).await?;
         let installing = Installing { how, imported: since, staged };
         let mut fields = applied::install_fields(&checkpoint, &installing);
-        if anew {
+        if replaces_all {
             fields.insert(applied::SINCE, int(since));
         }
         applied::set(&self.db, &self.lease, fields).await?;
-        if anew {
+        if replaces_all {
             self.since.store(since, Ordering::Relaxed);
         }
         *names = self.finish_install(&installing, &checkpoint).await?;
-        importing.set(Import { how: Install::InPlace, since, anew: false });
+        importing.set(Import { how: Install::InPlace, since, replaces_all: false });
         self.state.replaced(checkpoint);
         Ok(())
     }
@@ -204,14 +204,14 @@ impl Flush {
                 messages::address(&mut fields, place.conversation, place.sender, names);
                 Ok(placed(document, fields))
             };
-            let found = self.without_void(MESSAGES, found).await?;
+            let found = self.without_stale(MESSAGES, found).await?;
             let statements: Result<Vec<Document>, StoreError> =
                 found.iter().map(statement).collect();
             fence::update(&self.db, &self.lease, MESSAGES, statements?).await.map(drop)
         };
         fence::consume(&self.db, MESSAGES, &imported(), &fields, name).await?;
         let place = |found: Vec<Document>| async move {
-            let found = self.without_void(EXPORTS, found).await?;
+            let found = self.without_stale(EXPORTS, found).await?;
             let statements = found.iter().map(|document| placed(document, doc! {})).collect();
             fence::update(&self.db, &self.lease, EXPORTS, statements).await.map(drop)
         };
@@ -219,19 +219,19 @@ impl Flush {
     }
 
     /// Deletes documents of a replaced history that arrived late; returns the others.
-    async fn without_void(
+    async fn without_stale(
         &self,
         collection: &str,
         found: Vec<Document>,
     ) -> Result<Vec<Document>, StoreError> {
         let since = self.since.load(Ordering::Relaxed);
-        let (counts, void): (Vec<_>, Vec<_>) =
+        let (valid, stale): (Vec<_>, Vec<_>) =
             found.into_iter().partition(|document| fence::written(document) >= since);
-        if !void.is_empty() {
-            let late = doc! { "_id": { "$in": ids(&void) }, WRITTEN: fence::before(since) };
+        if !stale.is_empty() {
+            let late = doc! { "_id": { "$in": ids(&stale) }, WRITTEN: fence::before(since) };
             self.db.delete(collection, vec![late]).await?;
         }
-        Ok(counts)
+        Ok(valid)
     }
 
     /// Replaces all messages and exports with those of the snapshot. This also deletes rows that

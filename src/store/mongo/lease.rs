@@ -17,11 +17,11 @@ use tokio_util::sync::CancellationToken;
 
 /// The first fatal error of the store; cheap to clone.
 #[derive(Clone)]
-pub(super) struct End {
+pub(super) struct FatalError {
     first: Arc<watch::Sender<Option<StoreError>>>,
 }
 
-pub(super) fn again(error: &StoreError) -> StoreError {
+pub(super) fn clone_error(error: &StoreError) -> StoreError {
     match error {
         StoreError::Io(error) => {
             StoreError::Io(std::io::Error::new(error.kind(), error.to_string()))
@@ -32,7 +32,7 @@ pub(super) fn again(error: &StoreError) -> StoreError {
     }
 }
 
-impl End {
+impl FatalError {
     pub(super) fn new() -> Self {
         Self { first: Arc::new(watch::Sender::new(None)) }
     }
@@ -43,7 +43,7 @@ impl End {
             let is_first = first.is_none();
             if is_first {
                 tracing::error!(%error, "the store has stopped");
-                *first = Some(again(&error));
+                *first = Some(clone_error(&error));
             }
             is_first
         });
@@ -52,19 +52,19 @@ impl End {
 
     /// Returns the first error, if there was one.
     pub(super) fn check(&self) -> Result<(), StoreError> {
-        self.first.borrow().as_ref().map_or(Ok(()), |error| Err(again(error)))
+        self.first.borrow().as_ref().map_or(Ok(()), |error| Err(clone_error(error)))
     }
 
     pub(super) async fn wait(&self) -> StoreError {
         let mut seen = self.first.subscribe();
         match seen.wait_for(Option::is_some).await {
-            Ok(first) => first.as_ref().map_or_else(ownership_lost, again),
-            Err(_) => ownership_lost(),
+            Ok(first) => first.as_ref().map_or_else(closed_error, clone_error),
+            Err(_) => closed_error(),
         }
     }
 }
 
-fn ownership_lost() -> StoreError {
+fn closed_error() -> StoreError {
     StoreError::Io(std::io::Error::other("the store is closed"))
 }
 
@@ -77,20 +77,20 @@ pub(super) struct Lease {
     pub(super) epoch: u64,
     /// The number of the latest write.
     latest: AtomicU64,
-    renewed: Mutex<Moment>,
+    renewed: Mutex<BootTime>,
 }
 
 /// A time since boot. Unlike `Instant` it includes time spent in suspend, after which another
 /// process may own the data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Moment(Duration);
+pub(super) struct BootTime(Duration);
 
 #[cfg(target_os = "linux")]
 const CLOCK: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const CLOCK: ClockId = ClockId::Monotonic;
 
-impl Moment {
+impl BootTime {
     pub(super) fn now() -> Self {
         // Neither part is negative, because the clock starts at boot.
         let now = clock_gettime(CLOCK);
@@ -104,7 +104,7 @@ impl Moment {
 }
 
 impl Lease {
-    pub(super) const fn new(epoch: u64, renewed: Moment) -> Self {
+    pub(super) const fn new(epoch: u64, renewed: BootTime) -> Self {
         let latest = AtomicU64::new(fence::first_of(epoch));
         Self { epoch, latest, renewed: Mutex::new(renewed) }
     }
@@ -116,7 +116,7 @@ impl Lease {
 
     /// Extends the lease: the database confirmed the ownership in answer to a command sent at
     /// `asked`.
-    fn renew(&self, asked: Moment) {
+    fn renew(&self, asked: BootTime) {
         let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
         *renewed = asked.max(*renewed);
     }
@@ -132,7 +132,7 @@ impl Lease {
     /// # Errors
     /// `NotOurs` if another process has taken over.
     pub(super) async fn write(&self, db: &Db, fields: Document) -> Result<(), StoreError> {
-        let asked = Moment::now();
+        let asked = BootTime::now();
         let own = doc! { "_id": ID, "epoch": int(self.epoch) };
         let matched = fence::set(db, self, NODE, own, fields).await?;
         self.renewed_by(db, matched, asked)
@@ -145,7 +145,7 @@ impl Lease {
         count: u64,
         hints: Document,
     ) -> Result<(), StoreError> {
-        let asked = Moment::now();
+        let asked = BootTime::now();
         let own = doc! { "_id": ID, "epoch": int(self.epoch), "beat": { "$lte": int(count) } };
         let mut fields = hints;
         fields.insert("beat", int(count));
@@ -154,7 +154,7 @@ impl Lease {
         self.renewed_by(db, matched, asked)
     }
 
-    fn renewed_by(&self, db: &Db, matched: u64, asked: Moment) -> Result<(), StoreError> {
+    fn renewed_by(&self, db: &Db, matched: u64, asked: BootTime) -> Result<(), StoreError> {
         if matched == 0 {
             return Err(taken_over(db.name()));
         }
@@ -174,7 +174,7 @@ pub(super) fn taken_over(name: &str) -> StoreError {
 pub(super) async fn renew_loop(
     db: Arc<Db>,
     lease: Arc<Lease>,
-    end: End,
+    fatal: FatalError,
     closed: CancellationToken,
     hints: impl Fn() -> Document + Send,
 ) {
@@ -186,7 +186,7 @@ pub(super) async fn renew_loop(
             _ = ticks.tick() => {}
         }
         if let Err(error) = lease.request_renewal(&db, count, hints()).await {
-            drop(end.note(error));
+            drop(fatal.note(error));
             return;
         }
     }

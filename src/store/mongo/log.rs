@@ -3,7 +3,7 @@
 
 use super::db::Db;
 use super::fields::{FieldReader, LOG, NODE, int, log_id};
-use super::lease::{End, Lease};
+use super::lease::{FatalError, Lease};
 use super::writer::{self, Writer};
 use crate::limits::{STORE_LOG_CACHE, STORE_QUEUE};
 use crate::store::record::{LogBounds, LogEntry, LogId, Vote};
@@ -30,12 +30,12 @@ pub(super) enum Op {
 pub(super) struct Append {
     pub(super) entries: Vec<LogEntry>,
     pub(super) on_durable: Vec<OnDurable>,
-    /// Value of `Recent::cuts` when the entries were queued.
+    /// Value of `LogCache::cuts` when the entries were queued.
     cuts: u64,
 }
 
 #[derive(Default)]
-pub(super) struct Recent {
+pub(super) struct LogCache {
     bounds: LogBounds,
     /// Index of the first entry. After a snapshot an empty log continues at any index.
     first: u64,
@@ -52,13 +52,13 @@ pub(super) struct Recent {
 
 pub(super) struct Log {
     db: Arc<Db>,
-    end: End,
-    recent: Arc<Mutex<Recent>>,
+    fatal: FatalError,
+    recent: Arc<Mutex<LogCache>>,
     queue: mpsc::Sender<Op>,
     syncs: Arc<AtomicU64>,
 }
 
-pub(super) fn lock(recent: &Mutex<Recent>) -> MutexGuard<'_, Recent> {
+pub(super) fn lock(recent: &Mutex<LogCache>) -> MutexGuard<'_, LogCache> {
     recent.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -90,7 +90,7 @@ fn write_vote(vote: &Vote) -> Document {
 pub(super) async fn open(
     db: Arc<Db>,
     lease: Arc<Lease>,
-    end: End,
+    fatal: FatalError,
     node: &Document,
 ) -> Result<(Log, Writer), StoreError> {
     let (vote, bounds) = read_head(node)?;
@@ -100,7 +100,7 @@ pub(super) async fn open(
         let below = doc! { "_id": { "$lte": int(purged.index) } };
         writer::forget(&db, &lease, below).await?;
     }
-    let mut recent = Recent { bounds, vote, ..Recent::default() };
+    let mut recent = LogCache { bounds, vote, ..LogCache::default() };
     let durable = bounds.last.map_or(0, |id| id.index + 1);
     recent.durable.send_replace(durable);
     recent.first = first(&db, bounds).await?;
@@ -122,8 +122,8 @@ pub(super) async fn open(
     let (send, receive) = mpsc::channel(STORE_QUEUE);
     let syncs = Arc::new(AtomicU64::new(0));
     let (shared, counter) = (Arc::clone(&recent), Arc::clone(&syncs));
-    let log = Log { db: Arc::clone(&db), end: end.clone(), recent, queue: send, syncs };
-    Ok((log, Writer { db, lease, end, recent: shared, queue: receive, syncs: counter }))
+    let log = Log { db: Arc::clone(&db), fatal: fatal.clone(), recent, queue: send, syncs };
+    Ok((log, Writer { db, lease, fatal, recent: shared, queue: receive, syncs: counter }))
 }
 
 /// The index of the first entry.
@@ -160,7 +160,7 @@ pub(super) async fn read_entries(db: &Db, from: u64, to: u64) -> Result<Vec<LogE
     if entries.len() as u64 == to - from { Ok(entries) } else { Err(missing(to - 1)) }
 }
 
-impl Recent {
+impl LogCache {
     fn remember(&mut self, entry: LogEntry) {
         self.bytes += entry.payload.len();
         self.entries.insert(entry.id.index, entry);
@@ -251,8 +251,8 @@ impl Log {
         entries: Vec<LogEntry>,
         on_durable: OnDurable,
     ) -> Result<(), StoreError> {
-        self.end.check()?;
-        let place = self.queue.reserve().await.map_err(|_| self.ownership_lost())?;
+        self.fatal.check()?;
+        let place = self.queue.reserve().await.map_err(|_| self.closed_error())?;
         let mut recent = lock(&self.recent);
         crate::store::follows(recent.bounds, &entries)?;
         if let (None, Some(first)) = (recent.bounds.last, entries.first()) {
@@ -272,22 +272,22 @@ impl Log {
     /// the fields to set and the filter of entries to delete; `None` if there is nothing to do.
     async fn set(
         &self,
-        change: impl FnOnce(&mut Recent) -> Option<(Document, Option<Document>)> + Send,
+        change: impl FnOnce(&mut LogCache) -> Option<(Document, Option<Document>)> + Send,
     ) -> Result<(), StoreError> {
-        self.end.check()?;
-        let place = self.queue.reserve().await.map_err(|_| self.ownership_lost())?;
+        self.fatal.check()?;
+        let place = self.queue.reserve().await.map_err(|_| self.closed_error())?;
         let (done, wait) = oneshot::channel();
         {
             let mut recent = lock(&self.recent);
             let Some((fields, delete)) = change(&mut recent) else { return Ok(()) };
             place.send(Op::Set(fields, delete, done));
         }
-        wait.await.unwrap_or_else(|_| Err(self.ownership_lost()))
+        wait.await.unwrap_or_else(|_| Err(self.closed_error()))
     }
 
-    fn ownership_lost(&self) -> StoreError {
+    fn closed_error(&self) -> StoreError {
         let gone = || StoreError::Io(std::io::Error::other("the store is closed"));
-        self.end.check().err().unwrap_or_else(gone)
+        self.fatal.check().err().unwrap_or_else(gone)
     }
 
     /// See [`crate::store::Store::save_vote`].

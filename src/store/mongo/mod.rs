@@ -13,6 +13,7 @@ mod aside;
 mod db;
 mod deletions;
 mod documents;
+mod errors;
 mod exports;
 mod fence;
 mod fields;
@@ -39,7 +40,6 @@ mod tap;
 pub(in crate::store) mod testing;
 #[cfg(test)]
 mod tests;
-mod trouble;
 mod writer;
 
 pub(crate) use super::location::DatabaseLocation;
@@ -63,7 +63,7 @@ use documents::Directory;
 use fields::{int, log_id};
 use flush::Flush;
 use install::Importing;
-use lease::{End, Lease, Moment};
+use lease::{BootTime, FatalError, Lease};
 use log::Log;
 use mongodb::bson::{Document, doc};
 use state::StateWriter;
@@ -81,7 +81,7 @@ pub(crate) struct Mongo {
     upkeep: Upkeep,
     identity: Mutex<Identity>,
     hints: Arc<Mutex<Hints>>,
-    beat: Mutex<Option<JoinHandle<()>>>,
+    renewal: Mutex<Option<JoinHandle<()>>>,
     closed: CancellationToken,
     tasks: TaskTracker,
 }
@@ -131,7 +131,7 @@ pub(crate) async fn reopen(place: &DatabaseLocation) -> Result<Arc<dyn Store>, S
 
 async fn open_with(db: Db, place: &DatabaseLocation) -> Result<Mongo, StoreError> {
     let db = Arc::new(db);
-    let asked = Moment::now();
+    let asked = BootTime::now();
     let node = owner::claim(&db, place.node_id, place.cluster).await?;
     let store = Mongo::start(Arc::clone(&db), &node, asked).await?;
     db.set_known();
@@ -140,34 +140,34 @@ async fn open_with(db: Db, place: &DatabaseLocation) -> Result<Mongo, StoreError
 
 impl Mongo {
     /// Starts the store that the node's document describes, claimed at time `asked`.
-    async fn start(db: Arc<Db>, node: &Document, asked: Moment) -> Result<Self, StoreError> {
+    async fn start(db: Arc<Db>, node: &Document, asked: BootTime) -> Result<Self, StoreError> {
         let epoch =
             fields::FieldReader { collection: fields::NODE, document: node }.number("epoch")?;
-        let (end, lease) = (End::new(), Arc::new(Lease::new(epoch, asked)));
+        let (fatal, lease) = (FatalError::new(), Arc::new(Lease::new(epoch, asked)));
         let hints = Arc::new(Mutex::new(read_hints(node)?));
         let (closed, tasks) = (CancellationToken::new(), TaskTracker::new());
         // The lease must be renewed from here on, however long the rest takes.
-        let told = Arc::clone(&hints);
-        let hint = move || hint_fields(&lock(&told));
-        let beat = lease::renew_loop(
+        let shared_hints = Arc::clone(&hints);
+        let hint = move || hint_fields(&lock(&shared_hints));
+        let renewal = lease::renew_loop(
             Arc::clone(&db),
             Arc::clone(&lease),
-            end.clone(),
+            fatal.clone(),
             closed.clone(),
             hint,
         );
         let guard = closed.clone().drop_guard();
-        let beat = Mutex::new(Some(tasks.spawn(beat)));
+        let renewal = Mutex::new(Some(tasks.spawn(renewal)));
 
         schema::make(&db).await?;
         applied::take(&db, &lease).await?;
         let (log, writer) =
-            log::open(Arc::clone(&db), Arc::clone(&lease), end.clone(), node).await?;
+            log::open(Arc::clone(&db), Arc::clone(&lease), fatal.clone(), node).await?;
         // Other nodes may have committed entries that had not reached this log when its process
         // ended.
         let last = log.bounds().last;
         lock(&hints).committed.take_if(|committed| Some(*committed) > last);
-        let flush = resume(db, lease, end).await?;
+        let flush = resume(db, lease, fatal).await?;
         tasks.spawn(writer.run());
         tasks.spawn(Arc::clone(&flush).run(closed.clone(), log.durable()));
         guard.disarm();
@@ -179,7 +179,7 @@ impl Mongo {
             upkeep: Upkeep::default(),
             identity: Mutex::new(owner::identity(node)?),
             hints,
-            beat,
+            renewal,
             closed,
             tasks,
         })
@@ -203,7 +203,7 @@ impl Mongo {
 
 /// Retries a read once if it reports damage: it may have seen a partly copied row, in a slot that
 /// became complete meanwhile.
-async fn confirmed<T, F>(read: impl Fn() -> F) -> Result<T, StoreError>
+async fn retry_if_corrupt<T, F>(read: impl Fn() -> F) -> Result<T, StoreError>
 where
     F: Future<Output = Result<T, StoreError>>,
 {
@@ -226,11 +226,15 @@ fn extend(page: &mut Vec<(u64, Bytes)>, newer: Vec<(u64, Bytes)>, max_bytes: usi
 }
 
 /// Completes the unfinished work of an earlier process and restores the state.
-async fn resume(db: Arc<Db>, lease: Arc<Lease>, end: End) -> Result<Arc<Flush>, StoreError> {
+async fn resume(
+    db: Arc<Db>,
+    lease: Arc<Lease>,
+    fatal: FatalError,
+) -> Result<Arc<Flush>, StoreError> {
     let found = applied::read(&db).await?;
-    let state = Arc::new(StateWriter::new(found.checkpoint.clone(), end.clone()));
+    let state = Arc::new(StateWriter::new(found.checkpoint.clone(), fatal.clone()));
     let (since, names) = (found.since.into(), Directory::default().into());
-    let mut flush = Flush { db, lease, end, state, since, names };
+    let mut flush = Flush { db, lease, fatal, state, since, names };
     let names = match found.install {
         Some(installing) => flush.finish_install(&installing, &found.checkpoint).await?,
         None => {
@@ -383,9 +387,11 @@ impl Store for Mongo {
         let (upto, newer) = self.flush.state.history(conversation, from, to);
         let (mut page, more) = match upto {
             Some(upto) if from <= to => {
-                let (db, counts) = (&self.flush.db, self.flush.counts(upto));
-                confirmed(|| history::history(db, counts, conversation, (from, to), max_bytes))
-                    .await?
+                let (db, valid) = (&self.flush.db, self.flush.valid_range(upto));
+                retry_if_corrupt(|| {
+                    history::history(db, valid, conversation, (from, to), max_bytes)
+                })
+                .await?
             }
             _ => (Vec::new(), false),
         };
@@ -418,10 +424,10 @@ impl Store for Mongo {
         };
         let flushed_to = newer.first().map_or(to, |(first, _)| to.min(first.saturating_sub(1)));
         if let Some(upto) = upto.filter(|_| from <= flushed_to) {
-            let (db, counts) = (&self.flush.db, self.flush.counts(upto));
+            let (db, valid) = (&self.flush.db, self.flush.valid_range(upto));
             let seqs = (from, flushed_to);
             let (runs, first) =
-                history::find(db, counts, conversation, seqs, probe, max_bytes).await?;
+                history::find(db, valid, conversation, seqs, probe, max_bytes).await?;
             matches.add(runs);
             matches.begin_at(first);
             at_ms = history::time_of(db, conversation, (first, flushed_to)).await?.unwrap_or(at_ms);
@@ -438,8 +444,8 @@ impl Store for Mongo {
         let (flushed, newer) = self.flush.state.exports(link, from);
         let (mut page, more) = match flushed {
             Some(upto) => {
-                let counts = self.flush.counts(upto);
-                history::exports(&self.flush.db, counts, link, from, max_bytes).await?
+                let valid = self.flush.valid_range(upto);
+                history::exports(&self.flush.db, valid, link, from, max_bytes).await?
             }
             None => (Vec::new(), false),
         };
@@ -461,8 +467,8 @@ impl Store for Mongo {
         }
         match self.flush.state.flushed() {
             Some(upto) => {
-                let counts = self.flush.counts(upto);
-                history::sent_index(&self.flush.db, counts, device, group, number).await
+                let valid = self.flush.valid_range(upto);
+                history::sent_index(&self.flush.db, valid, device, group, number).await
             }
             None => Ok(None),
         }
@@ -471,7 +477,9 @@ impl Store for Mongo {
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
         self.flush.state.persist().await?;
         match self.flush.state.flushed() {
-            Some(upto) => history::edits(&self.flush.db, self.flush.counts(upto), messages).await,
+            Some(upto) => {
+                history::edits(&self.flush.db, self.flush.valid_range(upto), messages).await
+            }
             None => Ok(Vec::new()),
         }
     }
@@ -480,7 +488,7 @@ impl Store for Mongo {
         let (flushed, mut all) = self.flush.state.deletions(messages);
         if let Some(upto) = flushed {
             all.extend(
-                history::deletions(&self.flush.db, self.flush.counts(upto), messages).await?,
+                history::deletions(&self.flush.db, self.flush.valid_range(upto), messages).await?,
             );
         }
         Ok(all)
@@ -490,7 +498,7 @@ impl Store for Mongo {
         self.flush.state.persist().await?;
         match self.flush.state.flushed() {
             Some(upto) => {
-                history::exports_of(&self.flush.db, self.flush.counts(upto), entries).await
+                history::exports_of(&self.flush.db, self.flush.valid_range(upto), entries).await
             }
             None => Ok(Vec::new()),
         }
@@ -500,7 +508,7 @@ impl Store for Mongo {
         match self.flush.state.hash_at(index) {
             Some(hash) => Ok(Some(hash)),
             None if self.flush.state.flushed() < Some(index) => Ok(None),
-            None => history::hash_at(&self.flush.db, self.flush.counts(index), index).await,
+            None => history::hash_at(&self.flush.db, self.flush.valid_range(index), index).await,
         }
     }
 
@@ -512,8 +520,8 @@ impl Store for Mongo {
     ) -> Result<Option<Page>, StoreError> {
         self.flush.state.persist().await?;
         let Some(flushed) = self.flush.state.flushed() else { return Ok(None) };
-        let counts = self.flush.counts(upto.min(flushed));
-        confirmed(|| history::export(&self.flush.db, counts, after, max_bytes)).await
+        let valid = self.flush.valid_range(upto.min(flushed));
+        retry_if_corrupt(|| history::export(&self.flush.db, valid, after, max_bytes)).await
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {
@@ -564,7 +572,7 @@ impl Store for Mongo {
     }
 
     async fn failed(&self) -> StoreError {
-        self.flush.end.wait().await
+        self.flush.fatal.wait().await
     }
 
     fn holds(&self) -> bool {
@@ -579,10 +587,10 @@ impl Store for Mongo {
         }
         let flushed = self.flush.state.persist().await;
         self.closed.cancel();
-        let beat = lock(&self.beat).take();
-        if let Some(beat) = beat {
+        let renewal = lock(&self.renewal).take();
+        if let Some(renewal) = renewal {
             // Renewals are not ordered with other writes, and the write below must be the last one.
-            drop(beat.await);
+            drop(renewal.await);
         }
         let mut fields = hint_fields(&lock(&self.hints));
         fields.extend(doc! { "released": true, "beat": int(lease::LAST_RENEWAL) });

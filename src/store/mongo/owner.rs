@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_has_ended_where_that_is_certain() {
+    fn a_process_counts_as_ended_only_if_that_is_certain() {
         assert!(ended(false, "", "100"), "there is none");
         assert!(ended(true, "200", "100"), "another one has its number");
         assert!(!ended(true, "100", "100"), "it runs");
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_there_until_it_was_waited_for() {
+    fn a_process_exists_until_it_is_reaped() {
         let mut child = std::process::Command::new("cat");
         let mut child = child.stdin(std::process::Stdio::piped()).spawn().unwrap();
         assert!(exists(child.id()) && exists(std::process::id()));

@@ -2,7 +2,7 @@
 //! one fails. Their size adapts to the speed of the connection.
 
 use super::db::Db;
-use super::trouble::{DatabaseError, trouble};
+use super::errors::{DatabaseError, classify};
 use crate::limits::STORE_ATTEMPT;
 use crate::store::StoreError;
 use futures::TryStreamExt as _;
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 /// Number of documents in the first portion of a read, when their size is unknown.
 const FIRST: usize = 101;
 /// Maximum number of documents in a portion.
-const MOST: usize = 2000;
+const MAX_DOCUMENTS: usize = 2000;
 /// Bytes in a portion on a fast connection, and on the slowest one.
 const BYTES: usize = 1 << 20;
 const BYTES_MIN: usize = 1 << 12;
@@ -22,15 +22,15 @@ const PORTION: Duration = Duration::from_millis(500);
 
 /// Bytes that arrive within [`PORTION`], estimated from earlier portions.
 #[derive(Debug)]
-pub(super) struct Pace(AtomicUsize);
+pub(super) struct Throughput(AtomicUsize);
 
-impl Default for Pace {
+impl Default for Throughput {
     fn default() -> Self {
         Self(AtomicUsize::new(BYTES))
     }
 }
 
-impl Pace {
+impl Throughput {
     fn bytes(&self) -> usize {
         self.0.load(Ordering::Relaxed)
     }
@@ -109,7 +109,7 @@ impl Db {
             let portion = self.portion(collection, &filter, by, &next, count).await?;
             let all = portion.documents.len() < portion.asked;
             let size = portion.bytes / portion.documents.len().max(1);
-            count = (self.pace.bytes() / size.max(1)).clamp(1, MOST);
+            count = (self.pace.bytes() / size.max(1)).clamp(1, MAX_DOCUMENTS);
             for document in portion.documents {
                 if !next.pass(&document, by) {
                     continue;
@@ -150,12 +150,12 @@ impl Db {
                     .limit(most.into())
                     .batch_size(most)
                     .max_time(STORE_ATTEMPT);
-                let mut cursor = cursor.await.map_err(trouble)?;
+                let mut cursor = cursor.await.map_err(classify)?;
                 let mut portion = Portion { asked, ..Portion::default() };
-                while let Some(document) = cursor.try_next().await.map_err(trouble)? {
+                while let Some(document) = cursor.try_next().await.map_err(classify)? {
                     portion.bytes += document.as_bytes().len();
                     let document = Document::try_from(&*document);
-                    let document = document.map_err(|e| DatabaseError::Again(e.to_string()))?;
+                    let document = document.map_err(|e| DatabaseError::Retry(e.to_string()))?;
                     portion.documents.push(document);
                 }
                 self.pace.learn(portion.bytes, start.elapsed());
@@ -208,7 +208,7 @@ impl Db {
                 Some(sort) => find.sort(sort.clone()).await,
                 None => find.await,
             };
-            cursor.map_err(trouble)?.try_collect().await.map_err(trouble)
+            cursor.map_err(classify)?.try_collect().await.map_err(classify)
         };
         self.with_retries(read).await
     }
@@ -224,7 +224,7 @@ impl Db {
         let collection = self.database.collection::<Document>(collection);
         let find = |_| async {
             let find = collection.find_one(filter.clone()).sort(sort.clone());
-            find.max_time(STORE_ATTEMPT).await.map_err(trouble)
+            find.max_time(STORE_ATTEMPT).await.map_err(classify)
         };
         self.with_retries(find).await
     }
@@ -236,7 +236,7 @@ mod tests {
 
     #[test]
     fn batch_size_follows_the_speed_of_the_connection() {
-        let pace = Pace::default();
+        let pace = Throughput::default();
         pace.learn(BYTES, Duration::from_secs(2));
         assert_eq!(pace.bytes(), BYTES / 4);
         pace.learn(BYTES / 4, Duration::from_millis(400));

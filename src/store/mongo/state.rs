@@ -2,7 +2,7 @@
 //! commit returns once it is readable; the flush follows later. Entries lost from memory in a crash
 //! are restored from the log.
 
-use super::lease::End;
+use super::lease::FatalError;
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
@@ -44,7 +44,7 @@ struct StateInner {
 /// The state, shared by the store and the flush.
 pub(super) struct StateWriter {
     inner: Mutex<StateInner>,
-    end: End,
+    fatal: FatalError,
     /// Wakes the flush.
     pub(super) more: Notify,
     /// Signals that a caller waits for the flush.
@@ -55,7 +55,7 @@ pub(super) struct StateWriter {
 
 impl StateWriter {
     /// The state in the database, with an empty backlog.
-    pub(super) fn new(checkpoint: Checkpoint, end: End) -> Self {
+    pub(super) fn new(checkpoint: Checkpoint, fatal: FatalError) -> Self {
         let done = watch::Sender::new(checkpoint.applied.map(|id| id.index));
         let inner = StateInner {
             flushed: checkpoint.clone(),
@@ -63,7 +63,13 @@ impl StateWriter {
             backlog: VecDeque::new(),
             bytes: 0,
         };
-        Self { inner: Mutex::new(inner), end, more: Notify::new(), flush_now: Notify::new(), done }
+        Self {
+            inner: Mutex::new(inner),
+            fatal,
+            more: Notify::new(),
+            flush_now: Notify::new(),
+            done,
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, StateInner> {
@@ -112,12 +118,12 @@ impl StateWriter {
         loop {
             done.mark_unchanged();
             if enough(&self.lock()) {
-                return self.end.check();
+                return self.fatal.check();
             }
             self.flush_now.notify_one();
             tokio::select! {
                 _ = done.changed() => {}
-                error = self.end.wait() => return Err(error),
+                error = self.fatal.wait() => return Err(error),
             }
         }
     }

@@ -21,7 +21,7 @@ impl Database {
     }
 
     /// An empty database, and the proxy in front of it.
-    pub(in crate::store) fn behind_a_line() -> (Self, LateProxy) {
+    pub(in crate::store) fn behind_proxy() -> (Self, LateProxy) {
         let url = mongod::fresh_database("late");
         let line = LateProxy::start(mongod::host_of(&url));
         (Self { url: mongod::through_proxy(&url, line.address()) }, line)

@@ -8,8 +8,8 @@
 use super::db::Db;
 use super::fence;
 use super::fields::{LOG, bytes, int, log_id};
-use super::lease::{self, End, Lease};
-use super::log::{Append, Op, Recent, lock};
+use super::lease::{self, FatalError, Lease};
+use super::log::{Append, LogCache, Op, lock};
 use crate::limits::{STORE_GROUP, STORE_GROUP_BYTES};
 use crate::store::StoreError;
 use crate::store::record::LogEntry;
@@ -21,8 +21,8 @@ use tokio::sync::mpsc;
 pub(super) struct Writer {
     pub(super) db: Arc<Db>,
     pub(super) lease: Arc<Lease>,
-    pub(super) end: End,
-    pub(super) recent: Arc<Mutex<Recent>>,
+    pub(super) fatal: FatalError,
+    pub(super) recent: Arc<Mutex<LogCache>>,
     pub(super) queue: mpsc::Receiver<Op>,
     pub(super) syncs: Arc<AtomicU64>,
 }
@@ -74,21 +74,21 @@ impl Writer {
 
     async fn append(&self, mut append: Append) {
         let calls = std::mem::take(&mut append.on_durable);
-        let result = self.write(&append.entries).await.map_err(|error| self.end.note(error));
+        let result = self.write(&append.entries).await.map_err(|error| self.fatal.note(error));
         if let (Ok(()), Some(last)) = (&result, append.entries.last()) {
             lock(&self.recent).written(last.id.index, &append);
         }
         for call in calls {
             call(match &result {
                 Ok(()) => Ok(()),
-                Err(error) => Err(lease::again(error)),
+                Err(error) => Err(lease::clone_error(error)),
             });
         }
     }
 
     /// Writes the entries, then records how far the log reaches.
     async fn write(&self, entries: &[LogEntry]) -> Result<(), StoreError> {
-        self.end.check()?;
+        self.fatal.check()?;
         let Some(last) = entries.last().map(|entry| entry.id) else { return Ok(()) };
         let document = |entry: &LogEntry| {
             doc! {
@@ -111,7 +111,7 @@ impl Writer {
 
     async fn set(&self, fields: Document, delete: Option<Document>) -> Result<(), StoreError> {
         let set = async {
-            self.end.check()?;
+            self.fatal.check()?;
             self.lease.write(&self.db, fields).await?;
             self.syncs.fetch_add(1, Ordering::Relaxed);
             match delete {
@@ -119,7 +119,7 @@ impl Writer {
                 None => Ok(()),
             }
         };
-        set.await.map_err(|error| self.end.note(error))
+        set.await.map_err(|error| self.fatal.note(error))
     }
 }
 

@@ -149,7 +149,7 @@ fn everything_arrives_once_whole_and_in_order_however_it_is_interleaved() {
                 break;
             }
         }
-        assert!(a.open.is_empty() && b.open.is_empty(), "a stand-still with seed {seed}");
+        assert!(a.open.is_empty() && b.open.is_empty(), "a deadlock with seed {seed}");
     }
 }
 

@@ -14,7 +14,7 @@ fn numbered(n: usize, length: usize) -> Bytes {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_slow_receiver_of_bulk_delays_nothing_urgent() {
+async fn a_slow_receiver_of_bulk_delays_no_urgent_message() {
     let gate = Gate::new(|kind| kind == MessageKind::SnapshotRows);
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
@@ -97,7 +97,7 @@ async fn messages_of_the_log_are_handled_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_is_sent_only_what_it_knows() {
+async fn a_server_is_sent_only_message_kinds_that_it_knows() {
     let (nodes, gate) = (node_configs(3), Gate::new(|_| false));
     let knowing = |node_id, features| {
         let hello = move |to| PeerHello { features, ..hello(node_id, to) };
@@ -116,7 +116,7 @@ async fn a_server_is_sent_only_what_it_knows() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn some_of_the_log_wait_together_and_what_is_forwarded_alone() {
+async fn appends_are_handled_concurrently_and_forwards_one_at_a_time() {
     let gate = Gate::new(|kind| kind != MessageKind::Heartbeat);
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
@@ -127,7 +127,7 @@ async fn some_of_the_log_wait_together_and_what_is_forwarded_alone() {
     let begun = |kind| gate.started(kind);
     let all = started.wait_for(|all| all.len() > PEER_APPENDS);
     tokio::select! {
-        all = within(DEADLINE, "as many as may have begun", all) => drop(all.unwrap()),
+        all = within(DEADLINE, "the allowed number has begun", all) => drop(all.unwrap()),
         answer = open.next() => panic!("the gate is closed: {answer:?}"),
     }
     // If one call too many could start, it would do so during this round trip.

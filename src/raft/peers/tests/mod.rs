@@ -205,7 +205,7 @@ async fn every_pair_has_one_connection_and_calls_go_both_ways() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn at_shutdown_everything_ends_also_handlers_that_wait() {
+async fn shutdown_ends_all_tasks_including_waiting_handlers() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| true);
     let (one, two) = (start(1, &nodes, gate.clone()), start(2, &nodes, gate.clone()));

@@ -5,7 +5,7 @@ use super::*;
 const RETURN: Duration = Duration::from_secs(1);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_black_hole_is_noticed_and_its_end_too() {
+async fn a_black_hole_is_detected_and_the_connection_recovers() {
     let gate = Gate::new(|_| false);
     let (one, two, proxy) = pair(gate);
     until_usable(&one, 2, DEADLINE).await;
@@ -30,7 +30,7 @@ async fn a_black_hole_is_noticed_and_its_end_too() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_path_that_works_one_way_is_no_path() {
+async fn a_one_way_path_gives_no_connection() {
     let gate = Gate::new(|_| false);
     let (one, two, proxy) = pair(gate);
     until_usable(&one, 2, DEADLINE).await;
@@ -56,7 +56,7 @@ async fn a_path_that_works_one_way_is_no_path() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_connection_fails_what_waits_and_is_made_again() {
+async fn a_lost_connection_fails_pending_calls_and_is_reestablished() {
     let gate = Gate::new(|kind| kind == MessageKind::Append);
     let (one, two, proxy) = pair(gate.clone());
     until_usable(&one, 2, DEADLINE).await;
@@ -145,7 +145,7 @@ async fn a_call_has_a_deadline_and_the_round_trip_is_known() {
 
 /// The server with the lower node ID dials, but only the other one knows the new address.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_has_moved_is_dialled_where_it_says_that_it_is() {
+async fn a_server_that_has_moved_is_dialled_at_the_address_it_announces() {
     let nodes = node_configs(3);
     let mut old = nodes[..2].to_vec();
     old[1].host.clone_from(&nodes[2].host);
@@ -161,7 +161,7 @@ async fn a_server_that_has_moved_is_dialled_where_it_says_that_it_is() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_address_costs_no_connection_and_is_used_for_the_next_one() {
+async fn a_new_address_keeps_the_connection_and_is_used_for_the_next_one() {
     let nodes = node_configs(3);
     let gate = Gate::new(|_| false);
     let (one, two) = (start(1, &nodes[..2], gate.clone()), start(2, &nodes[..2], gate.clone()));

@@ -5,7 +5,7 @@ use super::*;
 use crate::chat::ids::ClusterId;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_live_connection_is_judged_again_on_either_side() {
+async fn a_live_connection_is_rechecked_on_either_side() {
     for refuser in [1, 2] {
         let nodes = node_configs(2);
         let gate = Gate::new(|_| false);
@@ -63,13 +63,13 @@ async fn a_cluster_learned_late_ends_the_connection_with_another_one() {
     within(DEADLINE, "the third knows it too", known).await.unwrap();
     assert_eq!(two.peers().borrow().keys().copied().collect::<Vec<_>>(), [1]);
     until_usable(&two, 1, DEADLINE).await;
-    assert_eq!(two.established(), made, "the connection with the own cluster stands");
+    assert_eq!(two.established(), made, "the connection within the cluster stays");
     drop(one);
 }
 
 /// Facts that are learned between the check of a hello and the connection are not missed.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_connection_is_judged_again_once_it_stands() {
+async fn a_connection_is_rechecked_once_it_is_established() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
     let (asked, _) = watch::channel(0);

@@ -10,7 +10,7 @@ const BEATS: Duration = Duration::from_millis(1500);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn the_state_in_the_database_and_the_committed_mark_wait_for_the_log() {
+async fn the_flushed_state_and_the_committed_index_wait_for_the_log() {
     let database = Database::fresh();
     let store = database.open(1).await.unwrap();
     let mut sample = Sample::new();
@@ -21,7 +21,7 @@ async fn the_state_in_the_database_and_the_committed_mark_wait_for_the_log() {
     let id = step.entry.id;
     store.commit(step.checkpoint.clone(), step.writes, step.rows).await.unwrap();
     store.save_committed(Some(id)).await.unwrap();
-    assert_eq!(store.checkpoint(), step.checkpoint, "who reads sees it");
+    assert_eq!(store.checkpoint(), step.checkpoint, "readers see it");
     let flushed = tokio::time::timeout(BEATS, store.persist()).await;
     assert!(flushed.is_err(), "the state is ahead of the log: {flushed:?}");
 

@@ -59,7 +59,7 @@ impl Scenario {
     }
 
     /// Runs the scenario from wherever the store is to its end.
-    pub(super) async fn go_on(
+    pub(super) async fn run_to_end(
         &self,
         store: &dyn Store,
         promised: &Mutex<Promised>,
@@ -169,38 +169,38 @@ async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
 
 /// Runs the scenario until the store is killed after `at` writes, then again to its end. Returns
 /// false if the scenario has fewer writes.
-async fn killed_after(story: &Scenario, at: u64) -> bool {
+async fn killed_after(scenario: &Scenario, at: u64) -> bool {
     let database = Database::fresh();
     let promised = Mutex::new(Promised::default());
     let store: Mongo = database.open(1).await.unwrap();
     store.tap().kill_after(at);
-    let was_killed = story.go_on(&store, &promised).await.is_err();
+    let was_killed = scenario.run_to_end(&store, &promised).await.is_err();
     store.tap().kill_after(0);
     drop(store);
 
     database.declare_free().await;
     let store = database.open(1).await.unwrap();
     let promised = promised.into_inner().unwrap();
-    story.check(&store, &promised, at).await;
-    story.go_on(&store, &Mutex::default()).await.unwrap();
-    story.check_end(&store, at).await;
+    scenario.check(&store, &promised, at).await;
+    scenario.run_to_end(&store, &Mutex::default()).await.unwrap();
+    scenario.check_end(&store, at).await;
     store.close().await.unwrap();
     database.remove().await;
     was_killed
 }
 
 async fn killed_everywhere(replaced: bool) {
-    let story = Scenario::new(replaced).await;
+    let scenario = Scenario::new(replaced).await;
     let mut at = 0;
     loop {
-        let many = (at..at + AT_ONCE as u64).map(|at| killed_after(&story, at));
+        let many = (at..at + AT_ONCE as u64).map(|at| killed_after(&scenario, at));
         let killed = futures::future::join_all(many).await;
         at += AT_ONCE as u64;
         if !killed.contains(&true) {
             break;
         }
     }
-    assert!(at > 40, "the story has more writes than {at}");
+    assert!(at > 40, "the scenario has more writes than {at}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,7 +21,7 @@ const TRIES: u32 = 20;
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_repeated_write_does_not_undo_a_newer_one() {
     for seed in 0..4 {
-        let (database, line) = Database::behind_a_line();
+        let (database, line) = Database::behind_proxy();
         line.keep();
         let store = database.open(1).await.unwrap();
         let mut sample = Sample::new();
@@ -69,8 +69,8 @@ async fn unread(database: &Database) -> Vec<String> {
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_faulty_connection_changes_nothing() {
     for replaced in [false, true] {
-        let story = Scenario::new(replaced).await;
-        let seeds = (1..=SEEDS).map(|seed| disturbed(&story, seed));
+        let scenario = Scenario::new(replaced).await;
+        let seeds = (1..=SEEDS).map(|seed| disturbed(&scenario, seed));
         futures::future::join_all(seeds).await;
     }
 }
@@ -86,13 +86,13 @@ async fn opened(database: &Database, seed: u64) -> Mongo {
     panic!("seed {seed}: the store could not be opened in {TRIES} tries")
 }
 
-async fn disturbed(story: &Scenario, seed: u64) {
-    let (database, line) = Database::behind_a_line();
+async fn disturbed(scenario: &Scenario, seed: u64) {
+    let (database, line) = Database::behind_proxy();
     let promised = Mutex::new(Promised::default());
     line.disturb(seed);
     let mut store = opened(&database, seed).await;
     // After the database was unavailable for too long, the store is opened again, as a server does.
-    while let Err(error) = story.go_on(&store, &promised).await {
+    while let Err(error) = scenario.run_to_end(&store, &promised).await {
         assert!(matches!(error, StoreError::Unavailable(_)), "seed {seed}: {error}");
         drop(store);
         store = opened(&database, seed).await;
@@ -102,7 +102,7 @@ async fn disturbed(story: &Scenario, seed: u64) {
         line.again(order * seed);
         store.close().await.unwrap();
         store = opened(&database, seed).await;
-        story.check_end(&store, seed).await;
+        scenario.check_end(&store, seed).await;
     }
     store.close().await.unwrap();
 }
@@ -111,7 +111,7 @@ async fn disturbed(story: &Scenario, seed: u64) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_replaced_history_does_not_come_back() {
-    let (database, line) = Database::behind_a_line();
+    let (database, line) = Database::behind_proxy();
     line.keep();
     let store = database.open(1).await.unwrap();
     let mut other = Sample::new();
@@ -151,7 +151,7 @@ async fn a_replaced_history_does_not_come_back() {
 /// are valid.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn documents_without_numbers_count() {
+async fn documents_without_write_numbers_are_valid() {
     let database = Database::fresh();
     let store = database.open(1).await.unwrap();
     let mut sample = Sample::new();
@@ -184,8 +184,8 @@ async fn documents_without_numbers_count() {
 /// A node that rejoins in the same database is not affected by late writes of its predecessors.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn late_writes_do_not_touch_the_node_that_joins_anew() {
-    let (database, line) = Database::behind_a_line();
+async fn late_writes_do_not_touch_a_node_that_rejoins() {
+    let (database, line) = Database::behind_proxy();
     line.keep();
     for life in 1..5 {
         let store = database.open(1).await.unwrap();
@@ -222,9 +222,9 @@ async fn late_writes_do_not_touch_the_node_that_joins_anew() {
 /// The data takes longer to transfer than the timeout of one attempt.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn a_slow_line_delays_a_start_and_does_not_prevent_it() {
+async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
     const LARGE: usize = 60_000;
-    let (database, line) = Database::behind_a_line();
+    let (database, line) = Database::behind_proxy();
     let store = database.open(1).await.unwrap();
     let large = |index: u64| LogEntry {
         id: LogId { term: 1, index },

@@ -56,7 +56,7 @@ async fn a_stalled_owner_that_comes_back_is_fenced() {
     assert!(first.holds());
     first.tap().stall(Stall::Everything);
     let second = database.open(1).await.unwrap();
-    assert!(!first.holds(), "the first must not speak for the data any more");
+    assert!(!first.holds(), "the first has lost its lease");
     assert_eq!(second.checkpoint(), sample.checkpoint);
     first.tap().stall(Stall::Nothing);
 

@@ -125,7 +125,7 @@ async fn the_documents_of_a_room_name_it_and_its_members() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
-async fn a_snapshot_brings_documents_for_people_too() {
+async fn a_snapshot_writes_readable_documents_too() {
     let source = crate::store::memory::Memory::new(2);
     let mut sample = Sample::new();
     take(&source, sample.found()).await.unwrap();

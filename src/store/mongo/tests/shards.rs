@@ -60,7 +60,7 @@ async fn parts_of_rows_are_completed_or_dropped() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_late_removal_spares_a_slot_that_came_back() {
-    let (database, line) = Database::behind_a_line();
+    let (database, line) = Database::behind_proxy();
     let (store, sample) = filled(&database, Slots::NONE).await;
     let copy = values(&store, &sample).await.unwrap();
     let documents = store.flush.db.find(MESSAGES, doc! {}).await.unwrap();

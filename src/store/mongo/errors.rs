@@ -11,7 +11,7 @@ const REFUSED: [i32; 2] = [13, 18];
 
 pub(super) enum DatabaseError {
     /// The outcome is unknown, or a later attempt may succeed.
-    Again(String),
+    Retry(String),
     /// The database refuses access. Only final at the first start, because a restarting database
     /// also refuses logins for a moment.
     Refused(StoreError),
@@ -20,13 +20,13 @@ pub(super) enum DatabaseError {
 }
 
 /// Classifies an error of the driver.
-pub(super) fn trouble(error: Error) -> DatabaseError {
+pub(super) fn classify(error: Error) -> DatabaseError {
     let why = text(&error);
     match error.kind.as_ref() {
         ErrorKind::Authentication { .. } => match code_of_source(&error) {
             // The login was interrupted, for example by a shutdown.
             Some(code) if !REFUSED.contains(&code) => {
-                DatabaseError::Again(format!("{why} (code {code})"))
+                DatabaseError::Retry(format!("{why} (code {code})"))
             }
             _ => DatabaseError::Refused(refused(&why)),
         },
@@ -39,7 +39,7 @@ pub(super) fn trouble(error: Error) -> DatabaseError {
         }
         ErrorKind::InvalidTlsConfig { .. } => DatabaseError::Refused(wrong_url(&error)),
         ErrorKind::InvalidArgument { .. } => DatabaseError::Final(wrong_url(&error)),
-        _ => DatabaseError::Again(why),
+        _ => DatabaseError::Retry(why),
     }
 }
 
@@ -86,17 +86,17 @@ pub(super) fn text(error: &Error) -> String {
 /// Refuses a reply that is not yet durable on a majority, or has errors other than duplicate keys.
 pub(super) fn checked(reply: Document) -> Result<Document, DatabaseError> {
     if let Ok(error) = reply.get_document("writeConcernError") {
-        return Err(DatabaseError::Again(said(error)));
+        return Err(DatabaseError::Retry(write_error_text(error)));
     }
     let errors = reply.get_array("writeErrors").map(Vec::as_slice).unwrap_or_default();
     let mut errors = errors.iter().filter_map(Bson::as_document);
     match errors.find(|error| fields::number(error, "code") != Some(DUPLICATE)) {
-        Some(error) => Err(DatabaseError::Again(said(error))),
+        Some(error) => Err(DatabaseError::Retry(write_error_text(error))),
         None => Ok(reply),
     }
 }
 
-fn said(error: &Document) -> String {
+fn write_error_text(error: &Document) -> String {
     let code = fields::number(error, "code").unwrap_or(0);
     let message = error.get_str("errmsg").unwrap_or("no reason was given");
     format!("it refuses a write: {message} (code {code})")
@@ -112,7 +112,7 @@ mod tests {
         let late = doc! { "code": 64, "errmsg": "waiting for replication timed out" };
         let reply = doc! { "ok": 1.0, "writeConcernError": late };
         assert!(
-            matches!(checked(reply), Err(DatabaseError::Again(why)) if why.contains("replication"))
+            matches!(checked(reply), Err(DatabaseError::Retry(why)) if why.contains("replication"))
         );
         assert!(checked(doc! { "ok": 1.0 }).is_ok());
     }
