@@ -1,5 +1,5 @@
-//! Signed hints: a short signature that proves which node signed a discovery answer, and that the
-//! authority vouches for that node.
+//! Signed hints: a short signature that proves which node signed a message, such as a discovery
+//! answer, and that the authority vouches for that node.
 //!
 //! ```text
 //! signature = authority's key (32) ‖ node's key (32) ‖ voucher (72) ‖ node's signature (64)
