@@ -261,3 +261,20 @@ fn a_device_prints_what_another_one_has_read_meanwhile() {
     bob.send("alice", &["four"]);
     assert_eq!(print("1"), ["four"]);
 }
+
+/// A session handles frames and deliveries in batches, and loses none between two batches.
+#[test]
+fn every_frame_of_a_burst_is_answered() {
+    let cluster = Cluster::start(1);
+    let mut alice = Raw::connect(cluster.address(cluster.leader().node_id), DeviceId([1; 16]));
+    alice.register("alice", "a long password");
+    alice.resume(vec![]);
+    alice.send_together((1..=100).map(ClientMsg::Ping));
+    for sent in 1..=100 {
+        let answered = alice.until("a pong", |message| match message {
+            ServerMsg::Pong(token) => Some(token),
+            _ => None,
+        });
+        assert_eq!(answered, sent);
+    }
+}

@@ -196,7 +196,9 @@ impl SessionTask {
                 () = stop.cancelled() => self.session.on_shutdown(),
                 out = evicted(self.driver.permits.before_login.as_ref()) => return self.evict(out),
                 frame = self.reader.next(), if room => match frame? {
-                    Some(frame) => self.handle_frames(frame)?,
+                    Some(frame) => {
+                        self.handle_batch(frame, |task| task.reader.buffered(), Self::on_frame)?;
+                    }
                     None => return Ok(()),
                 },
                 Some(answer) = self.driver.queries.next(), if room && !self.driver.queries.is_empty() => {
@@ -206,9 +208,10 @@ impl SessionTask {
                     Some(frame) => self.push_encoded(frame),
                     None => self.search = None,
                 },
-                delivery = self.driver.mailbox.next(room) => {
-                    self.handle_events(delivery);
-                }
+                delivery = self.driver.mailbox.next(room) => if let Some(delivery) = delivery {
+                    let next = |task: &mut Self| Ok(task.driver.mailbox.try_next());
+                    self.handle_batch(delivery, next, |task, it| Ok(task.on_delivery(it)))?;
+                },
                 written = self.writer.flush_some(), if self.writer.pending() > 0 => {
                     written?;
                     self.taken = Instant::now();
@@ -292,46 +295,53 @@ impl SessionTask {
         }
     }
 
-    /// Handles a delivery and those queued behind it.
-    fn handle_events(&mut self, first: Option<SessionEvents>) {
-        let mut next = first;
-        for _ in 0..BATCH {
-            let Some(delivery) = next else { return };
-            if self.driver.mailbox.revoked() || self.driver.mailbox.replaced() {
-                // Events after the end of this session are not for it.
-                return self.check_flags();
-            }
-            self.session.on_events(delivery, Instant::now());
-            self.act();
-            if self.writer.pending() >= limits::SESSION_OUT_BYTES {
-                return;
-            }
-            next = self.driver.mailbox.try_next();
-        }
-    }
-
-    /// Handles a frame and those that have arrived behind it.
-    fn handle_frames(&mut self, first: Bytes) -> Result<(), ConnError> {
-        let mut next = Some(first);
-        for _ in 0..BATCH {
-            let Some(frame) = next else { break };
-            self.heard = Instant::now();
-            let message = client::decode_client(frame)?;
-            match self.capacity_refusal(&message) {
-                Some(answer) => {
-                    self.closing |= matches!(answer, ServerMsg::GoAway { .. });
-                    self.push(&answer);
-                }
-                None => self.session.on_frame(message, self.heard),
-            }
-            self.act();
-            self.account_for_held();
-            if self.closing || self.writer.pending() >= limits::SESSION_OUT_BYTES {
+    /// Handles `first` and the items queued behind it, up to [`BATCH`] in all. Stops early when
+    /// `handle` returns false or the output buffer is full. Every item that `next` takes from its
+    /// queue is handled.
+    fn handle_batch<T>(
+        &mut self,
+        first: T,
+        next: impl Fn(&mut Self) -> Result<Option<T>, ConnError>,
+        handle: impl Fn(&mut Self, T) -> Result<bool, ConnError>,
+    ) -> Result<(), ConnError> {
+        let mut item = first;
+        for handled in 1.. {
+            let is_open = handle(self, item)?;
+            if !is_open || handled == BATCH || self.writer.pending() >= limits::SESSION_OUT_BYTES {
                 break;
             }
-            next = self.reader.buffered()?;
+            let Some(queued) = next(self)? else { break };
+            item = queued;
         }
         Ok(())
+    }
+
+    /// Returns whether the session can take another delivery.
+    fn on_delivery(&mut self, delivery: SessionEvents) -> bool {
+        if self.driver.mailbox.revoked() || self.driver.mailbox.replaced() {
+            // Events after the end of this session are not for it.
+            self.check_flags();
+            return false;
+        }
+        self.session.on_events(delivery, Instant::now());
+        self.act();
+        true
+    }
+
+    /// Returns whether the session can take another frame.
+    fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
+        self.heard = Instant::now();
+        let message = client::decode_client(frame)?;
+        match self.capacity_refusal(&message) {
+            Some(answer) => {
+                self.closing |= matches!(answer, ServerMsg::GoAway { .. });
+                self.push(&answer);
+            }
+            None => self.session.on_frame(message, self.heard),
+        }
+        self.act();
+        self.account_for_held();
+        Ok(!self.closing)
     }
 
     /// The answer to messages for which there is no room, on disk or in memory.

@@ -218,6 +218,12 @@ impl Raw {
         self.try_send(message).unwrap();
     }
 
+    /// Sends messages in one write, so that the server reads them together.
+    pub fn send_together(&mut self, messages: impl Iterator<Item = ClientMsg>) {
+        let frames = messages.flat_map(|message| encode_frame(&encode_client(&message)));
+        self.stream.write_all(&frames.collect::<Vec<u8>>()).unwrap();
+    }
+
     pub fn try_send(&mut self, message: &ClientMsg) -> std::io::Result<()> {
         self.stream.write_all(&encode_frame(&encode_client(message)))
     }
