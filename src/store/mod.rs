@@ -248,7 +248,7 @@ pub trait Store: Send + Sync + 'static {
     async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
 
     /// Frees the disk space of removed messages, unless the backend does so by itself. May take as
-    /// long as reading the whole history. Returns false if the disk is too full for it.
+    /// long as reading the whole history. Returns false if the disk is too full or too slow.
     async fn reclaim(&self) -> Result<bool, StoreError> {
         Ok(true)
     }

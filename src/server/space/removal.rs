@@ -78,8 +78,8 @@ impl Remover<'_> {
         self.has_garbage = !self.ctx.store.reclaim().await?;
         let pause = if self.has_garbage {
             tracing::warn!(
-                "the disk is too full to rewrite the history without the removed messages: free \
-                 some space"
+                "the disk is too full or too slow to rewrite the history without the removed \
+                 messages: free some space"
             );
             RETRY_INTERVAL
         } else {

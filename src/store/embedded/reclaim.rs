@@ -4,6 +4,7 @@
 use super::state::failed;
 use crate::store::StoreError;
 use fjall::Keyspace;
+use std::io;
 use std::time::{Duration, Instant};
 
 /// A key that no table has. Writing it gives a keyspace something to flush.
@@ -42,10 +43,15 @@ pub(super) fn release(state: &Keyspace) -> Result<(), StoreError> {
     flush(state)
 }
 
+/// Writes the rows in memory to tables. Fails with `TimedOut` after [`FLUSH_TIME`].
 pub(super) fn flush(keyspace: &Keyspace) -> Result<(), StoreError> {
     keyspace.rotate_memtable().map_err(failed)?;
     let until = Instant::now() + FLUSH_TIME;
-    while keyspace.sealed_memtable_count() > 0 && Instant::now() < until {
+    while keyspace.sealed_memtable_count() > 0 {
+        if Instant::now() >= until {
+            let text = "the disk is too slow to rewrite the store's files: try again later";
+            return Err(io::Error::new(io::ErrorKind::TimedOut, text).into());
+        }
         std::thread::park_timeout(POLL_INTERVAL);
     }
     Ok(())

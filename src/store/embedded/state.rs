@@ -381,7 +381,11 @@ impl StateStore {
         let _compacting = shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
         let (state, history) =
             shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
-        reclaim::compact(&state, (history.runs(), &history.index), free)
+        match reclaim::compact(&state, (history.runs(), &history.index), free) {
+            // A slow disk has lost nothing, so the caller only tries again later.
+            Err(StoreError::Io(error)) if error.kind() == std::io::ErrorKind::TimedOut => Ok(false),
+            compacted => compacted,
+        }
     }
 
     /// See [`crate::store::Store::scrub`]. The disk has `free` bytes.
