@@ -438,12 +438,12 @@ impl MeshState {
             return;
         }
         let who = if by_us { "this server refuses" } else { "this server is refused by" };
-        match node_id {
+        match known {
             0 if !self.may_log_unknown_peer() => {}
-            0 => tracing::warn!(reason = %refusal.reason, "{who} an unknown server"),
-            node_id => {
-                tracing::warn!(seat = node_id, reason = %refusal.reason, "{who} server {node_id}")
+            _ if node_id == 0 => {
+                tracing::warn!(reason = %refusal.reason, "{who} an unknown server")
             }
+            _ => tracing::warn!(seat = node_id, reason = %refusal.reason, "{who} server {node_id}"),
         }
         self.refusals.send_modify(|all| drop(all.insert(known, refusal)));
     }
