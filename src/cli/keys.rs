@@ -113,12 +113,13 @@ fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
     let new = authority(&dir, &cluster, now)?;
     let (mut made, mut lines) = (0, Vec::new());
     for node in nodes.iter().flat_map(|nodes| &nodes.nodes) {
-        let (file, state) = match tls::make_node(&dir, node.node_id, false, now) {
-            Ok(file) => (file, ""),
-            Err(KeysError::Exists(file)) => (file, ", was there already"),
+        let (file, is_new) = match tls::make_node(&dir, node.node_id, false, now) {
+            Ok(file) => (file, true),
+            Err(KeysError::Exists(file)) => (file, false),
             Err(why) => return Err(why.into()),
         };
-        made += usize::from(state.is_empty());
+        made += usize::from(is_new);
+        let state = if is_new { "" } else { ", was there already" };
         let (file, node_id) = (file.display(), node.node_id);
         lines.push(format!("{file}: for server {node_id} ({}){state}", node.host));
     }

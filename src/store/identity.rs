@@ -6,7 +6,7 @@ use crate::chat::ids::ClusterId;
 pub struct Identity {
     /// `None` until the cluster is initialized.
     pub cluster: Option<ClusterId>,
-    /// The cluster's generation; a recovery or a restore raises it.
+    /// The cluster's generation; a recovery raises it, and a restore starts at 1.
     pub generation: u64,
     /// The node ID in `nodes.conf`.
     pub node_id: u32,

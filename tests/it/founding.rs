@@ -35,7 +35,7 @@ fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
     for node_id in [1, 2] {
         wait_until(SOON, "it says what it lacks", || {
             let log = cluster.node(node_id).wrote("log");
-            (log.contains("no new one is founded") && log.contains(&made)).then_some(())
+            (log.contains("no new cluster is founded") && log.contains(&made)).then_some(())
         });
     }
     wait_until(SOON, "they hear each other", || {

@@ -8,7 +8,8 @@ use crate::irc::line::Line;
 use crate::irc::names;
 use crate::irc::numeric::*;
 
-/// The usage of each command, in which `<` marks a required parameter, and what it does.
+/// The syntax of each command, and what it does. `HELP` shows the syntax, and requests are checked
+/// against it: `<` marks a required parameter.
 const COMMANDS: [(&str, &str); 33] = [
     ("AUTHENTICATE <data>", "Logs in by SASL PLAIN, with a token or your password."),
     ("AWAY [text]", "Shows this client as offline; without a text, as online."),

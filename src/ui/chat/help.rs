@@ -35,11 +35,16 @@ pub(crate) fn lines(keymap: &Keymap) -> Vec<(String, &'static str)> {
         SELECTING.iter().map(|(key, help)| ((*key).to_owned(), *help)).chain(keys).collect(),
     );
     part("Keys", BINDINGS.iter().map(|b| (keymap.keys(b), b.help)).collect());
-    let command = |c: &super::commands::Command| (format!("/{} {}", c.name, c.usage), c.help);
-    let mut commands: Vec<_> = COMMANDS.iter().map(command).collect();
-    commands.push(("//text".to_owned(), "send a text that begins with a slash"));
-    part("Commands", commands);
+    part("Commands", commands());
     out
+}
+
+/// The usage of each command, and what it does.
+#[must_use]
+pub(super) fn commands() -> Vec<(String, &'static str)> {
+    let command = |c: &super::commands::Command| (format!("/{} {}", c.name, c.usage), c.help);
+    let slash = ("//text".to_owned(), "send a text that begins with a slash");
+    COMMANDS.iter().map(command).chain([slash]).collect()
 }
 
 /// Index of the help line at which the keys for a selected message begin.

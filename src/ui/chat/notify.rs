@@ -350,7 +350,7 @@ mod tests {
             [NotifyMethod::Bell, NotifyMethod::Osc]
         );
         assert!(NotifyMethod::list("").unwrap().is_empty());
-        assert!(NotifyMethod::list("bel").unwrap_err().contains("there are bell, title"));
+        assert!(NotifyMethod::list("bel").unwrap_err().contains("choose from bell, title"));
         assert_eq!(When::parse("unfocused").unwrap(), When::Unfocused);
         assert!(When::parse("always").is_err());
     }

@@ -36,7 +36,7 @@ fn a_token_serves_several_processes_until_it_is_replaced() {
     bot.with_password(token.trim()).send("#ops", &["new"]);
 
     let add = ["hook", "add", "ops", "--name", "alerts"];
-    assert!(cluster.fails(5, &add).contains("takes no webhooks"));
+    assert!(cluster.fails(5, &add).contains("accepts no webhooks"));
     cluster.done(&[&add[..], &["--base", "https://a.test"]].concat());
     ends(&cluster.person("alerts").known().run(&["--send", "#ops"], &["no token"]), 77);
 }

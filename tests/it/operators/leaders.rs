@@ -21,7 +21,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
     assert!(shown.starts_with(&format!("n{to} leads in term {}", after.term)), "{shown}");
 
     let said = cluster.fails(5, &["leader", "transfer", &to.to_string()]);
-    assert!(said.contains("leads already"), "{said}");
+    assert!(said.contains("is already the leader"), "{said}");
     let said = cluster.fails(5, &["leader", "transfer", "9"]);
     assert!(said.contains("server 9 is not a voter"), "{said}");
 

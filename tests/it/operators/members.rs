@@ -15,7 +15,7 @@ fn a_fourth_server_is_added_promoted_and_removed() {
     cluster.extra(4);
     let host = cluster.host(4).to_string();
     let said = cluster.done(&["member", "add", "4", &host, "--dry-run"]);
-    assert!(said.contains("it would be done: 3 voters, 2 needed"), "{said}");
+    assert!(said.contains("dry run, nothing was changed: 3 voters, 2 needed"), "{said}");
     assert!(!cluster.done(&["member", "list"]).contains("n4"), "nothing was done");
 
     let said = cluster.done(&["member", "add", "4", &host]);
@@ -51,7 +51,7 @@ fn a_fourth_server_is_added_promoted_and_removed() {
     assert!(said.contains("server 4 is no longer a member"), "{said}");
     let status = cluster.node(4).ended(SOON);
     assert_eq!(status.code(), Some(65), "{}", cluster.node(4).wrote("log"));
-    assert!(cluster.node(4).wrote("log").contains("is no member any more"));
+    assert!(cluster.node(4).wrote("log").contains("is no longer a member; to add it again"));
     let list = cluster.done(&["member", "list"]);
     assert!(!list.contains("n4"), "{list}");
     alice.send("alice", &["after"]);
@@ -69,7 +69,7 @@ fn a_member_with_a_wrong_address_changes_no_majority() {
     assert_eq!(json["quorum"]["needed"], 2);
     alice.send("alice", &["writes go on"]);
     let said = cluster.fails(5, &["member", "add", "5", "127.0.0.9"]);
-    assert!(said.contains("there is a server 5 already"), "{said}");
+    assert!(said.contains("server 5 already exists"), "{said}");
     cluster.done(&["member", "remove", "5", "--yes"]);
     alice.send("alice", &["and on"]);
 }

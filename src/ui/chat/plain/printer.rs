@@ -124,7 +124,7 @@ impl Printer {
         let now_ms = model.now_ms;
         out.extend(self.connection.report(connection(model), now_ms, CONNECTION_MS));
         if model.help.take().is_some() {
-            out.extend(commands(model));
+            out.extend(commands());
         }
         if let Some(list) = model.list.take_if(|list| list.entries.is_some()) {
             out.extend(entries(model, &list));
@@ -420,8 +420,9 @@ fn connection(model: &Model) -> String {
 fn own_state(model: &Model, chat: &Chat) -> Option<String> {
     let waiting = chat.waiting().0;
     if waiting > 0 {
-        let messages = if waiting == 1 { "Your message waits" } else { "Your messages wait" };
-        return Some(format!("{messages} here until the servers have saved it"));
+        let (messages, them) =
+            if waiting == 1 { ("message waits", "it") } else { ("messages wait", "them") };
+        return Some(format!("Your {messages} here until the servers have saved {them}"));
     }
     if chat.pending.values().any(|pending| pending.accepted) {
         let title = &chat.title;
@@ -442,9 +443,8 @@ fn own_state(model: &Model, chat: &Chat) -> Option<String> {
 }
 
 /// The commands, without keys.
-fn commands(model: &Model) -> Vec<String> {
-    let all = help::lines(&model.settings.keymap);
-    let commands = all.into_iter().skip_while(|(name, _)| name != "Commands").skip(1);
+fn commands() -> Vec<String> {
+    let commands = help::commands().into_iter();
     let mut lines = vec![
         "Each line is sent to the open conversation. End it with \\ to continue the message on the \
          next line"
