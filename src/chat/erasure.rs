@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 impl State {
     /// The conversations and rooms in which a user may have written, including through a hook.
     #[must_use]
-    pub fn ever_in(&self, user: UserId) -> BTreeSet<ConversationId> {
+    pub(crate) fn conversations_ever_used_by(&self, user: UserId) -> BTreeSet<ConversationId> {
         let direct = self.conversations_of(user).map(|direct| direct.row.id);
         let rooms = self.rooms.values().filter(|room| room.member(user).is_some());
         let hooks = self.devices_of(user).filter_map(|known| known.row.hook());
@@ -25,13 +25,13 @@ impl State {
     /// in. The user's own devices are not used, because their clients would not know of the send
     /// numbers that the deletions consume.
     #[must_use]
-    pub fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
+    pub(crate) fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
         let mut rows = self.devices_of(user).map(|known| &known.row);
         rows.find(|row| row.revoked && row.epoch == 0).map(|row| row.id)
     }
 
     /// Checks whether a user's messages in a conversation can be deleted from here.
-    pub fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
+    pub(crate) fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
         if !self.has_edits_everywhere(id) {
             return Err(Refusal::NoEditsThere);
         }
@@ -48,7 +48,7 @@ impl State {
 
     /// The command's result, derived from the state; `None` while it can still be applied.
     #[must_use]
-    pub fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
+    pub(crate) fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
         let known = self.device(erase.device).filter(|known| known.row.user == erase.user);
         if known.is_some_and(|known| known.row.session.0 == erase.change.0) {
             return Some(Ok(()));

@@ -24,7 +24,11 @@ impl State {
     }
 
     /// The room into which the hook with this token may post now.
-    pub fn hook_room(&self, id: DeviceId, token_hash: [u8; 32]) -> Result<ConversationId, Refusal> {
+    pub(crate) fn hook_room(
+        &self,
+        id: DeviceId,
+        token_hash: [u8; 32],
+    ) -> Result<ConversationId, Refusal> {
         // `blake3::Hash` compares in constant time.
         let is_right = |row: &&Device| blake3::Hash::from_bytes(row.token_hash) == token_hash;
         let row = self.device(id).map(|known| &known.row).filter(|row| !row.revoked);
@@ -49,7 +53,7 @@ impl State {
     /// The post's result, derived from the state; `None` while it can still be applied. A post that
     /// was dropped as a repeat has succeeded.
     #[must_use]
-    pub fn hook_outcome(&self, post: &HookPost) -> Option<Result<(), Refusal>> {
+    pub(crate) fn hook_outcome(&self, post: &HookPost) -> Option<Result<(), Refusal>> {
         let token = self.device(post.device).and_then(|known| known.row.token.as_ref());
         if token.is_some_and(|token| token.posts.iter().any(|recent| recent.id == post.id)) {
             return Some(Ok(()));

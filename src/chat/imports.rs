@@ -7,8 +7,8 @@ use super::changes::Changes;
 use super::command::{AddRemoteUser, Advance, Import};
 use super::ids::{ConversationId, DeviceId, UserId};
 use super::link::{
-    Export, KNOWS_ROOMS, Link, LinkNumber, Marks, Messages, NewsPlace, RoomExport, RoomNews, Stop,
-    Trust, UnseenRun, chain_hash,
+    Export, KNOWS_ROOMS, Link, LinkNumber, Marks, Messages, RoomExport, RoomExportPosition,
+    RoomNews, Stop, Trust, UnseenRun, chain_hash,
 };
 use super::message::Run;
 use super::name::UserName;
@@ -169,7 +169,7 @@ impl State {
         let (room, has_rooms) = (export.room, self.meta.format >= ROOMS_FORMAT);
         let link = self.links.get_mut(&number).filter(|_| has_rooms).ok_or(Rejected)?;
         let position = link.imported.position + 1;
-        let place = NewsPlace { began_ms: export.began_ms, position };
+        let place = RoomExportPosition { began_ms: export.began_ms, position };
         // Reimported messages restore old names, so renames are applied again, too.
         if place <= link.room_news && !matches!(export.news, RoomNews::Renamed { .. }) {
             // The import was restarted from the first export.

@@ -53,7 +53,7 @@ impl State {
     }
 
     /// Checks whether a user may register with the invitation code that has this hash.
-    pub fn may_register(&self, invite: Option<[u8; 32]>) -> Result<(), Refusal> {
+    pub(crate) fn may_register(&self, invite: Option<[u8; 32]>) -> Result<(), Refusal> {
         let open =
             |hash| self.meta.invitations.iter().any(|other| other.code_hash == hash && !other.used);
         match (self.meta.registration, invite) {

@@ -15,11 +15,11 @@ pub type LinkNumber = u64;
 pub type ChainHash = [u8; 32];
 
 /// Feature bit: the cluster supports shared rooms.
-pub const KNOWS_ROOMS: u64 = 1;
+pub(crate) const KNOWS_ROOMS: u64 = 1;
 /// Feature bit: the cluster supports edits, deletions and reactions.
-pub const KNOWS_EDITS: u64 = 4;
+pub(crate) const KNOWS_EDITS: u64 = 4;
 /// Feature bit: the cluster supports renamed and deleted users.
-pub const KNOWS_RENAMES: u64 = 16;
+pub(crate) const KNOWS_RENAMES: u64 = 16;
 
 /// Another cluster, and the progress of the exchange with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,12 +52,12 @@ pub struct Link {
     /// [`KNOWS_RENAMES`].
     pub features: u64,
     /// The last imported [`Export::Room`].
-    pub room_news: NewsPlace,
+    pub room_news: RoomExportPosition,
 }
 
 /// Identifies an [`Export::Room`] of a cluster. Later ones compare greater, also after a recovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct NewsPlace {
+pub struct RoomExportPosition {
     /// See [`RoomExport::began_ms`].
     pub began_ms: u64,
     pub position: u64,
@@ -177,7 +177,7 @@ impl RoomExport {
     }
 
     /// Like [`Self::run`], for removing the content of deleted messages.
-    pub const fn run_mut(&mut self) -> Option<&mut Run> {
+    pub(crate) const fn run_mut(&mut self) -> Option<&mut Run> {
         match &mut self.news {
             RoomNews::Posted { run, .. } | RoomNews::Written(run) => Some(run),
             _ => None,
@@ -312,19 +312,19 @@ impl Link {
     /// True if local users may write to users there. While imports are stopped, new exports wait to
     /// be pulled.
     #[must_use]
-    pub const fn is_open(&self) -> bool {
+    pub(crate) const fn is_open(&self) -> bool {
         matches!(self.trust, Trust::Trusted | Trust::Stopped(_))
     }
 
     /// True if its exports are imported.
     #[must_use]
-    pub const fn is_trusted(&self) -> bool {
+    pub(crate) const fn is_trusted(&self) -> bool {
         matches!(self.trust, Trust::Trusted)
     }
 
     /// True if the name is valid after an `@`.
     #[must_use]
-    pub fn is_alias(name: &str) -> bool {
+    pub(crate) fn is_alias(name: &str) -> bool {
         UserName::exact(name).is_ok()
     }
 }

@@ -164,13 +164,13 @@ impl State {
 
     /// True for a user that this cluster registered.
     #[must_use]
-    pub fn is_local(&self, user: UserId) -> bool {
+    pub(crate) fn is_local(&self, user: UserId) -> bool {
         self.is_own_cluster(user.cluster)
     }
 
     /// The other cluster that registered this user, if known.
     #[must_use]
-    pub fn link_of(&self, user: UserId) -> Option<&Link> {
+    pub(crate) fn link_of(&self, user: UserId) -> Option<&Link> {
         if self.is_local(user) {
             return None;
         }
@@ -185,7 +185,7 @@ impl State {
 
     /// The other cluster with this alias.
     #[must_use]
-    pub fn link_by_alias(&self, alias: &str) -> Option<&Link> {
+    pub(crate) fn link_by_alias(&self, alias: &str) -> Option<&Link> {
         self.links().find(|link| !link.alias.is_empty() && link.alias == alias)
     }
 
@@ -196,14 +196,14 @@ impl State {
 
     /// True for the wildcard ID (user number 0) that means all users of another cluster.
     #[must_use]
-    pub fn is_everybody(&self, user: UserId) -> bool {
+    pub(crate) fn is_everybody(&self, user: UserId) -> bool {
         user.number == 0 && self.link_of(user).is_some()
     }
 
     /// A user's name as local users see it: `name`, or `name@cluster`. Empty if the user is
     /// unknown.
     #[must_use]
-    pub fn name_of(&self, user: UserId) -> String {
+    pub(crate) fn name_of(&self, user: UserId) -> String {
         let name = match self.users.get(&user) {
             Some(row) => row.name.as_str(),
             None if self.is_everybody(user) => EVERYBODY,
@@ -217,7 +217,7 @@ impl State {
 
     /// The user whom local users see as `name` or `name@cluster`.
     #[must_use]
-    pub fn user_by_name(&self, name: &UserName, cluster: Option<&str>) -> Option<UserId> {
+    pub(crate) fn user_by_name(&self, name: &UserName, cluster: Option<&str>) -> Option<UserId> {
         let Some(cluster) = cluster.filter(|cluster| *cluster != self.meta.name) else {
             return self.names.get(name).copied();
         };

@@ -23,7 +23,7 @@ pub struct Markers {
 impl State {
     /// The markers of a member of a conversation or room; `None` for anybody else.
     #[must_use]
-    pub fn markers(&self, user: UserId, id: ConversationId) -> Option<Markers> {
+    pub(crate) fn markers(&self, user: UserId, id: ConversationId) -> Option<Markers> {
         if let Some(room) = self.rooms.get(&id) {
             let member = room.present_member(user)?;
             let (delivered, read, last) = (member.delivered, member.read, room.row.last_seq);
@@ -38,7 +38,7 @@ impl State {
     /// The time up to which a user has read, if an IRC client has reported it recently. The read
     /// marker may be further ahead.
     #[must_use]
-    pub fn read_time(&self, user: UserId, id: ConversationId) -> Option<u64> {
+    pub(crate) fn read_time(&self, user: UserId, id: ConversationId) -> Option<u64> {
         let times = &self.user(user)?.account.read_times;
         times.iter().find(|(conversation, _)| *conversation == id).map(|(_, at_ms)| *at_ms)
     }

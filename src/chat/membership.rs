@@ -47,7 +47,10 @@ impl State {
         if !self.is_local(user) {
             return self.set_remote_role(changes, author, id, (user, role));
         }
-        if before == RoomRole::Owner && role.is_present() && !self.has_heir(room, user) {
+        if before == RoomRole::Owner
+            && role.is_present()
+            && !self.has_other_local_member(room, user)
+        {
             // The owner cannot step down: no other member could own the room.
             return Err(Refusal::NotAllowed);
         }
@@ -108,7 +111,7 @@ impl State {
 
     /// Whether another member could own the room. Users of other clusters cannot.
     #[must_use]
-    pub fn has_heir(&self, room: &RoomState, user: UserId) -> bool {
+    pub(crate) fn has_other_local_member(&self, room: &RoomState, user: UserId) -> bool {
         room.present().iter().any(|other| *other != user && self.is_local(*other))
     }
 
@@ -155,7 +158,7 @@ impl State {
         if room.present().len() >= limits::ROOM_MEMBERS || !has_row {
             return Err(Refusal::RoomFull);
         }
-        let is_first = of_self && !self.has_heir(room, user);
+        let is_first = of_self && !self.has_other_local_member(room, user);
         let (last, next) = (room.row.last_seq, room.row.last_seq + 1);
         let row = RoomMember {
             room: id,
@@ -273,7 +276,7 @@ impl State {
 impl RoomState {
     /// Whether a user may know that the room exists.
     #[must_use]
-    pub fn is_visible_to(&self, user: UserId) -> bool {
+    pub(crate) fn is_visible_to(&self, user: UserId) -> bool {
         !self.row.private || self.role(user) > RoomRole::None
     }
 }

@@ -183,12 +183,6 @@ impl Refusal {
         (Self::MessageLost, 48, "the servers that held this message have lost it: send it again"),
     ];
 
-    /// Whether only clients that support rooms understand the code.
-    #[must_use]
-    pub fn is_of_rooms(self) -> bool {
-        self.code() > Self::Unreachable.code()
-    }
-
     /// The stable code, from 1.
     #[must_use]
     pub fn code(self) -> u32 {

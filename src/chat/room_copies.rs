@@ -24,7 +24,7 @@ use crate::limits;
 impl State {
     /// Whether another cluster owns this room.
     #[must_use]
-    pub fn is_copy(&self, id: ConversationId) -> bool {
+    pub(crate) fn is_copy(&self, id: ConversationId) -> bool {
         self.rooms.get(&id).is_some_and(|room| room.row.original.is_some())
     }
 

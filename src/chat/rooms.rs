@@ -31,7 +31,7 @@ impl RoomState {
 
     /// The row of a user who is in the room now.
     #[must_use]
-    pub fn present_member(&self, user: UserId) -> Option<&RoomMember> {
+    pub(crate) fn present_member(&self, user: UserId) -> Option<&RoomMember> {
         self.member(user).filter(|member| member.role.is_present())
     }
 
@@ -62,7 +62,7 @@ impl RoomState {
     /// Whether members see each other's read markers. Only in small rooms, because the cost is
     /// quadratic in the number of members.
     #[must_use]
-    pub fn shares_markers(&self) -> bool {
+    pub(crate) fn shares_markers(&self) -> bool {
         self.size() <= limits::ROOM_SHARED_MARKERS as u64
     }
 
@@ -93,7 +93,7 @@ impl RoomState {
     /// Number of notes up to this seq. An overestimate if the row does not remember all later
     /// notes, which happens only if there are many later messages, too.
     #[must_use]
-    pub fn notes_upto(&self, seq: u64) -> u64 {
+    pub(crate) fn notes_upto(&self, seq: u64) -> u64 {
         let later = |notes: &[u64]| {
             let begin = notes.first().map_or(0, |first| (*first).max(seq.saturating_add(1)));
             let end = notes.get(1).copied().unwrap_or(self.row.last_seq + 1);

@@ -77,7 +77,7 @@ impl State {
     }
 
     /// Checks whether users of another cluster can be invited to a room.
-    pub fn check_sharing(&self, room: &RoomState, link: &Link) -> Result<(), Refusal> {
+    pub(crate) fn check_sharing(&self, room: &RoomState, link: &Link) -> Result<(), Refusal> {
         if !link.is_open() {
             return Err(Refusal::NotLinked);
         }

@@ -9,9 +9,9 @@ use super::refusal::Refusal;
 use super::state::{ADMIN_FORMAT, State};
 
 /// As a room's maximum age or a user's quota: no limit, whatever the cluster's is.
-pub const UNLIMITED: u64 = u64::MAX;
+pub(crate) const UNLIMITED: u64 = u64::MAX;
 /// Bytes charged per message in addition to its text: roughly the size of its ID, time and sender.
-pub const MESSAGE_OVERHEAD: u64 = 100;
+pub(crate) const MESSAGE_OVERHEAD: u64 = 100;
 /// The low 64 bits of a placeholder's device ID. Notes have the cluster's generation there.
 const PLACEHOLDER_DEVICE: u64 = u64::MAX;
 
@@ -127,7 +127,7 @@ pub struct DeviceAdjustment {
 
 /// The bytes charged for a body. Deletions are free, so that a user at their quota can free space.
 #[must_use]
-pub fn counted_bytes(body: &Body) -> u64 {
+pub(crate) fn counted_bytes(body: &Body) -> u64 {
     let is_deletion = body.kind == KIND_DELETION && body.is_change();
     if (is_deletion || body.is_deleted()) && body.data == body.deleted().data {
         return 0;
@@ -137,7 +137,7 @@ pub fn counted_bytes(body: &Body) -> u64 {
 
 /// Tombstones without a sender in place of removed messages, since clients wait for every seq.
 #[must_use]
-pub fn placeholders(
+pub(crate) fn placeholders(
     cluster: ClusterId,
     conversation: ConversationId,
     (from, to): (u64, u64),
@@ -185,33 +185,33 @@ impl QuotaLeft {
 
 impl State {
     /// All conversations and rooms, each with its last seq.
-    pub fn histories(&self) -> impl Iterator<Item = (ConversationId, u64, HistorySpace)> {
+    pub(crate) fn histories(&self) -> impl Iterator<Item = (ConversationId, u64, HistorySpace)> {
         let direct = self.conversations.values().map(|c| (c.row.id, c.row.last_seq, c.row.space));
         direct.chain(self.rooms.values().map(|r| (r.row.id, r.row.last_seq, r.row.space)))
     }
 
     /// Seq of the last message that retention has removed from a conversation or room, or 0.
     #[must_use]
-    pub fn removed_upto(&self, id: ConversationId) -> u64 {
+    pub(crate) fn removed_upto(&self, id: ConversationId) -> u64 {
         let direct = self.conversations.get(&id).map(|direct| direct.row.space.removed_upto);
         direct.or_else(|| Some(self.rooms.get(&id)?.row.space.removed_upto)).unwrap_or(0)
     }
 
     /// The bytes of each device that has sent messages.
-    pub fn device_bytes(&self) -> impl Iterator<Item = (DeviceId, u64)> {
+    pub(crate) fn device_bytes(&self) -> impl Iterator<Item = (DeviceId, u64)> {
         self.devices.iter().filter_map(|(id, device)| Some((*id, device.sent.get(&0)?.space.bytes)))
     }
 
     /// The bytes of a user's messages.
     #[must_use]
-    pub fn bytes_of(&self, user: UserId) -> u64 {
+    pub(crate) fn bytes_of(&self, user: UserId) -> u64 {
         let sent = self.devices_of(user).filter_map(|device| device.sent.get(&0));
         sent.fold(0, |sum, sent| sum.saturating_add(sent.space.bytes))
     }
 
     /// The quota that applies to a user, in bytes.
     #[must_use]
-    pub fn quota_of(&self, user: UserId) -> Option<u64> {
+    pub(crate) fn quota_of(&self, user: UserId) -> Option<u64> {
         if self.meta.space.settings == 0 {
             return None;
         }

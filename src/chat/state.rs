@@ -19,13 +19,13 @@ pub const FORMAT: u32 = 5;
 /// raises the format.
 const FIRST_FORMAT: u32 = 1;
 /// The first format with rooms, and with the time of each conversation's last message.
-pub const ROOMS_FORMAT: u32 = 2;
+pub(crate) const ROOMS_FORMAT: u32 = 2;
 /// The first format with edits, deletions and reactions.
-pub const EDITS_FORMAT: u32 = 3;
+pub(crate) const EDITS_FORMAT: u32 = 3;
 /// The first format with user administration, bots, tokens, hooks and retention.
-pub const ADMIN_FORMAT: u32 = 4;
+pub(crate) const ADMIN_FORMAT: u32 = 4;
 /// The first format in which servers may hold only a part of the history.
-pub const SHARDS_FORMAT: u32 = 5;
+pub(crate) const SHARDS_FORMAT: u32 = 5;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -200,7 +200,7 @@ impl State {
     }
 
     #[must_use]
-    pub fn user_named(&self, name: &UserName) -> Option<&User> {
+    pub(crate) fn user_named(&self, name: &UserName) -> Option<&User> {
         self.users.get(self.names.get(name)?)
     }
 
@@ -210,7 +210,7 @@ impl State {
     }
 
     /// The known users of a cluster, in order of their numbers.
-    pub fn users_of(&self, cluster: ClusterId) -> impl Iterator<Item = UserId> {
+    pub(crate) fn users_of(&self, cluster: ClusterId) -> impl Iterator<Item = UserId> {
         let all = UserId { cluster, number: 0 }..=UserId { cluster, number: u64::MAX };
         self.users.range(all).map(|(id, _)| *id)
     }
@@ -221,7 +221,7 @@ impl State {
     }
 
     /// The devices of a user, in order of their IDs.
-    pub fn devices_of(&self, user: UserId) -> impl Iterator<Item = &Device> {
+    pub(crate) fn devices_of(&self, user: UserId) -> impl Iterator<Item = &Device> {
         let ids = self.owned.get(&user).into_iter().flatten();
         ids.filter_map(|id| self.devices.get(id))
     }
@@ -232,20 +232,11 @@ impl State {
     }
 
     /// The conversations of a user, in order of their IDs.
-    pub fn conversations_of(&self, user: UserId) -> impl Iterator<Item = &ConversationState> {
-        let ids = self.memberships.get(&user).into_iter().flatten();
-        ids.filter_map(|id| self.conversations.get(id))
-    }
-
-    /// The conversations of a user from `after` on, in order of their IDs, for reading them in
-    /// pages.
-    pub fn conversations_after(
+    pub(crate) fn conversations_of(
         &self,
         user: UserId,
-        after: Bound<ConversationId>,
     ) -> impl Iterator<Item = &ConversationState> {
-        let ids = self.memberships.get(&user);
-        let ids = ids.into_iter().flat_map(move |ids| ids.range((after, Bound::Unbounded)));
+        let ids = self.memberships.get(&user).into_iter().flatten();
         ids.filter_map(|id| self.conversations.get(id))
     }
 
@@ -262,19 +253,19 @@ impl State {
     }
 
     #[must_use]
-    pub fn room_named(&self, name: &RoomName) -> Option<&RoomState> {
+    pub(crate) fn room_named(&self, name: &RoomName) -> Option<&RoomState> {
         self.rooms.get(self.room_names.get(name)?)
     }
 
     /// The rooms that have not ended, from this name on, in order of their names.
-    pub fn rooms_from(&self, name: Bound<&RoomName>) -> impl Iterator<Item = &RoomState> {
+    pub(crate) fn rooms_from(&self, name: Bound<&RoomName>) -> impl Iterator<Item = &RoomState> {
         let names = self.room_names.range::<RoomName, _>((name, Bound::Unbounded));
         names.filter_map(|(_, id)| self.rooms.get(id))
     }
 
     /// The conversations and rooms of a user from `after` on, in order of their IDs. Rooms that the
     /// user is only invited to are included.
-    pub fn listed_after(
+    pub(crate) fn listed_after(
         &self,
         user: UserId,
         after: Bound<ConversationId>,

@@ -33,23 +33,23 @@ impl State {
 
     /// Fails until all servers support [`AccountCommand`]. Proposing one earlier would stop the
     /// older servers.
-    pub const fn check_admin_format(&self) -> Result<(), Refusal> {
+    pub(crate) const fn check_admin_format(&self) -> Result<(), Refusal> {
         if self.meta.format < ADMIN_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }
 
     /// This cluster's users and bots, in order of their names. Excludes deleted users.
-    pub fn local_users(&self) -> impl Iterator<Item = &User> {
+    pub(crate) fn local_users(&self) -> impl Iterator<Item = &User> {
         self.names.values().filter_map(|id| self.users.get(id))
     }
 
     /// Whether the user may run admin commands now.
     #[must_use]
-    pub fn is_operator(&self, user: UserId) -> bool {
+    pub(crate) fn is_operator(&self, user: UserId) -> bool {
         self.user(user).is_some_and(|user| user.account.operator && user.is_active())
     }
 
     #[must_use]
-    pub fn is_bot(&self, user: UserId) -> bool {
+    pub(crate) fn is_bot(&self, user: UserId) -> bool {
         self.user(user).is_some_and(|user| user.account.bot)
     }
 
@@ -70,7 +70,7 @@ impl State {
     }
 
     /// Checks whether a user can get this name.
-    pub fn free_name(&self, name: &str) -> Result<UserName, Refusal> {
+    pub(crate) fn free_name(&self, name: &str) -> Result<UserName, Refusal> {
         let name = UserName::exact(name).map_err(|_| Refusal::NameInvalid)?;
         let is_reserved = self.meta.format >= ADMIN_FORMAT && name.is_reserved();
         if is_reserved || self.names.contains_key(&name) {
@@ -83,13 +83,13 @@ impl State {
     /// A linked cluster that does not support renames. It would drop the messages of a renamed
     /// user, and those of the next user with a name that became free.
     #[must_use]
-    pub fn link_without_renames(&self) -> Option<&Link> {
+    pub(crate) fn link_without_renames(&self) -> Option<&Link> {
         self.links().find(|link| link.is_open() && link.features & KNOWS_RENAMES == 0)
     }
 
     /// The change's result, derived from the state; `None` while it can still be applied.
     #[must_use]
-    pub fn user_change_outcome(&self, order: &ChangeUser) -> Option<Result<(), Refusal>> {
+    pub(crate) fn user_change_outcome(&self, order: &ChangeUser) -> Option<Result<(), Refusal>> {
         if self.user(order.user).is_some_and(|user| self.has_effect_of(user, &order.action)) {
             return Some(Ok(()));
         }

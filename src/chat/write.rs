@@ -140,13 +140,13 @@ impl User {
     }
 
     #[must_use]
-    pub fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.account.status == UserStatus::Active
     }
 
     /// False if the name is a placeholder, which lookups do not find.
     #[must_use]
-    pub const fn has_name(&self) -> bool {
+    pub(crate) const fn has_name(&self) -> bool {
         matches!(self.account.status, UserStatus::Active | UserStatus::Disabled)
     }
 
@@ -266,7 +266,7 @@ impl Device {
     /// A device that cannot log in, such as one of a user of another cluster: it is revoked, and
     /// has no token and no key.
     #[must_use]
-    pub fn without_login(id: DeviceId, user: UserId, at_ms: u64) -> Self {
+    pub(crate) fn without_login(id: DeviceId, user: UserId, at_ms: u64) -> Self {
         Self {
             id,
             user,
@@ -385,7 +385,7 @@ pub enum RoomRole {
 impl RoomRole {
     /// Whether the user is in the room and gets its messages.
     #[must_use]
-    pub const fn is_present(self) -> bool {
+    pub(crate) const fn is_present(self) -> bool {
         matches!(self, Self::Member | Self::Moderator | Self::Owner)
     }
 }

@@ -150,7 +150,7 @@ impl TrustArgs {
 
     /// Like [`Self::security`], for administrators: if no key is given, expects the cluster whose
     /// keys are stored beside `nodes.conf`.
-    pub fn of_operator(&self, nodes: Option<&Path>) -> Result<Security, Failure> {
+    pub(crate) fn of_operator(&self, nodes: Option<&Path>) -> Result<Security, Failure> {
         let machine = Machine::find(nodes)?;
         let plain = self.insecure_plain || (machine.is_plain() && self.fingerprint.is_none());
         let given = Security { plain, ..self.security() };

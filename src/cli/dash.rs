@@ -8,7 +8,7 @@ use super::operate::{AdminReply, log_in, send_order};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
-use crate::ui::dash::admin::{Act, Action};
+use crate::ui::dash::admin::{Action, ActionRunner};
 use crate::ui::dash::record::{Round, read_all};
 use crate::ui::dash::update::Model;
 use crate::ui::dash::{self, Setup, view};
@@ -59,7 +59,7 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
 }
 
 /// Sends changes to a server. An operator logs in now, while the terminal can still ask.
-async fn admin(args: &DashArgs, address: Option<&str>) -> Result<Act, Failure> {
+async fn admin(args: &DashArgs, address: Option<&str>) -> Result<ActionRunner, Failure> {
     let admin = address.into_iter().map(str::to_owned).collect();
     let to = AdminArgs { admin, nodes: args.target.nodes.clone(), operator: args.operator.clone() };
     log_in(&to).await?;

@@ -58,7 +58,7 @@ impl Effective {
             origin: named.map_or(Origin::Default, |given| given.origin),
         });
         let nodes = match &file {
-            Some(file) => config::read_whole(&file.value),
+            Some(file) => config::read_with_all_errors(&file.value),
             None => Ok(config::single()),
         };
         let nodes = nodes.map_err(|more| wrong.extend(more)).ok();

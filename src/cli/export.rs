@@ -6,7 +6,7 @@ use super::output::output;
 use super::signals::Signals;
 use super::talk::{self, ScriptClient};
 use crate::chat::text::printable;
-use crate::client::export::{ExportError, ExportOrder, export, export_to};
+use crate::client::export::{ExportError, ExportRequest, export, export_to};
 use crate::client::{Client, StartOptions, point_in_time};
 use crate::clock::now_ms;
 use crate::report::transcript::Format;
@@ -63,7 +63,7 @@ pub(super) async fn run(args: &ExportArgs) -> Outcome {
         FormatName::Json => Format::Json,
         FormatName::Text => Format::Text,
     };
-    let order = ExportOrder { place, own_name: String::new(), from_ms, to_ms, format };
+    let order = ExportRequest { place, own_name: String::new(), from_ms, to_ms, format };
     let mut signals = Signals::new()?;
     let mut started = None;
     let result = tokio::select! {
@@ -87,9 +87,9 @@ fn time(option: &str, text: Option<&str>) -> Result<Option<u64>, Failure> {
 }
 
 /// Stores the client in `started`, so that the caller can close it.
-async fn write(args: &ExportArgs, order: ExportOrder, started: &mut Option<Client>) -> Outcome {
+async fn write(args: &ExportArgs, order: ExportRequest, started: &mut Option<Client>) -> Outcome {
     let mut talk = ScriptClient::start_as(&args.connect, &StartOptions::new(), started).await?;
-    let order = ExportOrder { own_name: talk.name.clone(), ..order };
+    let order = ExportRequest { own_name: talk.name.clone(), ..order };
     let client = talk.client.clone();
     let writing = async {
         match &args.output {

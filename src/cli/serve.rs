@@ -110,7 +110,7 @@ async fn prepare(
 fn unready(wrong: Vec<ConfigError>) -> Unready {
     let mut lines: Vec<_> = wrong.iter().map(ToString::to_string).collect();
     lines.dedup();
-    match wrong.iter().all(ConfigError::may_pass) {
+    match wrong.iter().all(ConfigError::is_temporary) {
         true => Unready::Late(lines.join("; ")),
         false => Unready::Wrong(wrong.into()),
     }

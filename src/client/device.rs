@@ -67,7 +67,7 @@ pub struct Device {
     tie: ClusterBinding,
     place: Option<DeviceDirectory>,
     /// Delete the directory when the device is released.
-    doomed: bool,
+    delete_on_release: bool,
     /// Why the directory could not be deleted.
     left: Option<io::Error>,
 }
@@ -152,7 +152,7 @@ impl Device {
             recent: None,
             tie: ClusterBinding::default(),
             place: None,
-            doomed: false,
+            delete_on_release: false,
             left: None,
         };
         (device, Outbox::memory(id.is_none()))
@@ -207,7 +207,7 @@ impl Device {
             elsewhere: BTreeMap::new(),
             recent: None,
             place: Some(place),
-            doomed: false,
+            delete_on_release: false,
             left: None,
         };
         let outbox = dir.join("outbox");
@@ -438,15 +438,15 @@ impl Device {
         }
         // Hold the lock until the files are deleted.
         if let Some(place) = self.place.take()
-            && self.doomed
+            && self.delete_on_release
         {
             self.left = fs::remove_dir_all(&place.dir).err();
         }
     }
 
     /// Sets whether the directory is deleted when the device is released.
-    pub const fn doom(&mut self, doomed: bool) {
-        self.doomed = doomed;
+    pub const fn set_delete_on_release(&mut self, delete_on_release: bool) {
+        self.delete_on_release = delete_on_release;
     }
 
     /// Why the directory could not be deleted, if that failed.
@@ -464,7 +464,7 @@ impl Device {
         let found = Candidate::lock(dir).map_err(|why| failed(why.to_string()))?;
         let found = found.ok_or_else(|| failed("in use by another process".to_owned()))?;
         let (mut device, _) = Self::open(found).map_err(|why| failed(why.to_string()))?;
-        device.doom(true);
+        device.set_delete_on_release(true);
         device.release();
         device.left().map_or(Ok(()), |why| Err(failed(why.to_string())))
     }

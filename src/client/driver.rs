@@ -99,7 +99,7 @@ impl Driver {
         drop(device);
         Self {
             session: Session::new(identity)
-                .going_on(shared.take_places())
+                .starting_at(shared.take_places())
                 .noting(shared.log_places.clone()),
             shared,
             security: finder.finding.security,
@@ -151,7 +151,7 @@ impl Driver {
         self.start_sync();
         let read = self.events.has_room();
         if !read {
-            self.session.on_deaf(self.now());
+            self.session.on_reading_paused(self.now());
         }
         let shared = self.shared.clone();
         let wake = self.session.wake().map(|ms| self.begin + Duration::from_millis(ms));
@@ -245,12 +245,12 @@ impl Driver {
                 // A client that was connected before keeps trying if an unknown cluster answers.
                 match self.guest_pending && self.session.has_been_live() {
                     true => self.wait(None, error.to_string()),
-                    false => self.session.on_hopeless(error),
+                    false => self.session.on_fatal_error(error),
                 }
             }
             _ if self.guest_pending => self.connect_as_guest(to, placed, conn),
             _ => {
-                self.session.comes_by(None);
+                self.session.set_relay(None);
                 self.link = LinkState::Up(Box::new(conn));
                 self.session.on_connected(self.now(), to, placed);
             }
@@ -267,7 +267,11 @@ impl Driver {
             Some(KeyChanged { expected, found })
                 if !self.session.has_been_live() && self.is_named(expected) =>
             {
-                self.session.on_hopeless(ClientError::KeyChanged { server: to, expected, found });
+                self.session.on_fatal_error(ClientError::KeyChanged {
+                    server: to,
+                    expected,
+                    found,
+                });
             }
             _ => {
                 match why.kind() {

@@ -23,7 +23,7 @@ const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
 const LOOK_BACK_MESSAGES: u64 = 256;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ExportOrder {
+pub(crate) struct ExportRequest {
     /// `#ops`, or the name of the other user.
     pub place: String,
     pub own_name: String,
@@ -53,7 +53,7 @@ pub(crate) enum ExportError {
 /// Writes the timeline, the oldest entries first.
 pub(crate) async fn export(
     client: &Client,
-    order: &ExportOrder,
+    order: &ExportRequest,
     out: &mut impl Write,
 ) -> Result<Exported, ExportError> {
     let Scope { id, visible_from, other } = find(client, &order.place).await?;
@@ -94,7 +94,7 @@ pub(crate) async fn export(
 /// Like [`export`], into a new file. Deletes the file if the export fails.
 pub(crate) async fn export_to(
     client: &Client,
-    order: &ExportOrder,
+    order: &ExportRequest,
     file: &Path,
 ) -> Result<Exported, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
@@ -130,7 +130,7 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
 }
 
 /// The seq at which reading starts. Found by a search for the last message before the start time.
-async fn first(client: &Client, order: &ExportOrder) -> Result<u64, ClientError> {
+async fn first(client: &Client, order: &ExportRequest) -> Result<u64, ClientError> {
     if order.from_ms == 0 {
         return Ok(1);
     }

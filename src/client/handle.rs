@@ -525,10 +525,10 @@ impl Client {
     pub async fn log_out(self) -> Result<(), ClientError> {
         let shared = self.shared.clone();
         // Set before the request, because the server ends the session together with the answer.
-        shared.device().doom(true);
+        shared.device().set_delete_on_release(true);
         let revoked = self.revoke(self.device()).await;
         if revoked.is_err() {
-            shared.device().doom(false);
+            shared.device().set_delete_on_release(false);
         }
         self.close().await;
         revoked?;

@@ -36,7 +36,7 @@ pub(super) enum Settled {
 
 /// The device's messages in group 0, the only group.
 #[derive(Debug)]
-pub(super) struct Sends {
+pub(super) struct PendingSends {
     /// Messages without an outcome. The first has the number `acked + 1`.
     pending: VecDeque<Outgoing>,
     acked: u64,
@@ -55,7 +55,7 @@ pub(super) struct Sends {
     gap: Option<(u64, u64)>,
 }
 
-impl Sends {
+impl PendingSends {
     /// Creates the state for a device whose numbers up to `acked` have their outcome.
     #[must_use]
     pub(super) const fn new(acked: u64) -> Self {
@@ -304,7 +304,7 @@ impl Sends {
         }
     }
 
-    /// When [`Sends::tick`] or [`Sends::pump`] has something to do next.
+    /// When [`PendingSends::tick`] or [`PendingSends::pump`] has something to do next.
     #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
         self.window?;

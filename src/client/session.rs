@@ -13,7 +13,7 @@ use super::log_places::LogPlaces;
 use super::marks::Marks;
 use super::presence::PresenceTracker;
 use super::requests::{Question, Requests};
-use super::sends::Sends;
+use super::sends::PendingSends;
 use super::{Account, ClientError, ClientEvent, Outgoing, Via};
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, Position, UserId};
 use crate::chat::message::Run;
@@ -92,7 +92,7 @@ pub struct Session {
     pub(super) password_as_given: bool,
     /// Set once live. The cluster cannot change after that.
     pub(super) was_live: bool,
-    pub(super) sends: Sends,
+    pub(super) sends: PendingSends,
     /// Outcomes of messages for rooms of other clusters, received before `Ready`.
     pub(super) unplaced: Vec<OutcomeRun>,
     /// Messages are waiting that have no send number yet.
@@ -113,7 +113,7 @@ impl Session {
     #[must_use]
     pub fn new(identity: Identity) -> Self {
         Self {
-            sends: Sends::new(identity.done),
+            sends: PendingSends::new(identity.done),
             unplaced: Vec::new(),
             inbox: Inbox::new(identity.had.clone()),
             identity,
@@ -150,7 +150,7 @@ impl Session {
     /// Messages continue at these positions instead of at the user's read markers. Only valid at
     /// the start.
     #[must_use]
-    pub fn going_on(mut self, places: Option<StartPositions>) -> Self {
+    pub fn starting_at(mut self, places: Option<StartPositions>) -> Self {
         if let Some(places) = places {
             self.inbox = Inbox::resuming(places);
         }
@@ -222,7 +222,7 @@ impl Session {
     }
 
     /// Ends the client with an error that a retry would not fix.
-    pub fn on_hopeless(&mut self, error: ClientError) {
+    pub fn on_fatal_error(&mut self, error: ClientError) {
         self.out.push_back(Output::Failed(error));
     }
 
@@ -233,7 +233,7 @@ impl Session {
     }
 
     /// Sets the other cluster that relays the next connection; `None` for a direct one.
-    pub fn comes_by(&mut self, via: Option<Via>) {
+    pub fn set_relay(&mut self, via: Option<Via>) {
         self.via = via;
     }
 
@@ -301,7 +301,7 @@ impl Session {
     }
 
     /// Suspends the server timeout while the client is not reading from the socket.
-    pub fn on_deaf(&mut self, now: u64) {
+    pub fn on_reading_paused(&mut self, now: u64) {
         self.keepalive.heard(now);
     }
 
@@ -470,7 +470,7 @@ impl Session {
         self.identity.cluster = None;
         self.identity.generation = None;
         (self.began, self.news) = (None, None);
-        self.sends = Sends::new(0);
+        self.sends = PendingSends::new(0);
         self.inbox = Inbox::new(BTreeMap::new());
         self.marks = Marks::default();
     }
@@ -481,5 +481,23 @@ impl Session {
         self.renewed(device, key);
         self.sends = sends;
         self.event(ClientEvent::Renumbered(self.sends.pending()));
+    }
+}
+
+/// The names of version 0.1.0.
+impl Session {
+    #[deprecated(since = "0.2.0", note = "renamed to `on_fatal_error`")]
+    pub fn on_hopeless(&mut self, error: ClientError) {
+        self.on_fatal_error(error);
+    }
+
+    #[deprecated(since = "0.2.0", note = "renamed to `set_relay`")]
+    pub fn comes_by(&mut self, via: Option<Via>) {
+        self.set_relay(via);
+    }
+
+    #[deprecated(since = "0.2.0", note = "renamed to `on_reading_paused`")]
+    pub fn on_deaf(&mut self, now: u64) {
+        self.on_reading_paused(now);
     }
 }

@@ -16,13 +16,13 @@ use std::net::IpAddr;
 use std::path::Path;
 
 /// Default TCP port for clients.
-pub const SINGLE_CLIENT_PORT: u16 = 7101;
+pub(crate) const SINGLE_CLIENT_PORT: u16 = 7101;
 /// Default TCP port for the other servers.
 pub(crate) const SINGLE_PEER_PORT: u16 = 7201;
 /// Default HTTP port for probes and metrics.
 pub(crate) const SINGLE_ADMIN_PORT: u16 = 7301;
 /// Default UDP port for discovery.
-pub const DISCOVERY_PORT: u16 = 7100;
+pub(crate) const DISCOVERY_PORT: u16 = 7100;
 /// Name of a single-server cluster that was started without `nodes.conf`.
 const SINGLE_NAME: &str = "single";
 
@@ -85,7 +85,7 @@ impl StoreUrl {
 
 impl StoreUrl {
     /// The same MongoDB server with the given database. Fails if the URL names a database already.
-    pub fn with_database(&self, name: &str) -> Result<Self, String> {
+    pub(crate) fn with_database(&self, name: &str) -> Result<Self, String> {
         let Self::Mongo(url) = self else { return Ok(Self::Embedded) };
         let (base, options) =
             url.split_once('?').map_or((url.as_str(), None), |(b, o)| (b, Some(o)));
@@ -166,7 +166,7 @@ impl ConfigError {
     /// Whether the error may resolve itself: host names resolve once there is a network. Without
     /// one, a resolver may also report that a name does not exist.
     #[must_use]
-    pub const fn may_pass(&self) -> bool {
+    pub(crate) const fn is_temporary(&self) -> bool {
         matches!(self, Self::Unresolved(_))
     }
 }
@@ -174,11 +174,11 @@ impl ConfigError {
 /// Reads and checks a `nodes.conf`. Returns only the first error.
 pub fn read(file: &Path) -> Result<Nodes, ConfigError> {
     let empty = || ConfigError::File { file: file.display().to_string(), text: "no reason".into() };
-    read_whole(file).map_err(|all| all.into_iter().next().unwrap_or_else(empty))
+    read_with_all_errors(file).map_err(|all| all.into_iter().next().unwrap_or_else(empty))
 }
 
 /// Reads and checks a `nodes.conf`. Returns all errors.
-pub fn read_whole(file: &Path) -> Result<Nodes, Vec<ConfigError>> {
+pub(crate) fn read_with_all_errors(file: &Path) -> Result<Nodes, Vec<ConfigError>> {
     let name = file.display().to_string();
     let bytes = std::fs::read(file)
         .map_err(|why| vec![ConfigError::File { file: name.clone(), text: why.to_string() }])?;
@@ -189,7 +189,7 @@ pub fn read_whole(file: &Path) -> Result<Nodes, Vec<ConfigError>> {
 /// The line of a `nodes.conf` with `key` of the server with node ID `node_id`, or of the whole
 /// cluster; `None` if there is no such line or the file cannot be read.
 #[must_use]
-pub fn nodes_line(file: &Path, node_id: Option<u32>, key: &str) -> Option<usize> {
+pub(crate) fn nodes_line(file: &Path, node_id: Option<u32>, key: &str) -> Option<usize> {
     nodes::line(&nodes::decode("", &std::fs::read(file).ok()?).ok()?, node_id, key)
 }
 

@@ -166,7 +166,7 @@ mod tests {
     #[test]
     fn only_an_unresolved_name_is_a_temporary_error() {
         let own = Fixed(&["127.0.0.1", "10.0.0.2"]);
-        let passes = |hosts: &[&str]| find(&nodes(hosts), None, &own).unwrap_err().may_pass();
+        let passes = |hosts: &[&str]| find(&nodes(hosts), None, &own).unwrap_err().is_temporary();
         assert!(passes(&["10.0.0.1", "nowhere"]));
         assert!(!passes(&["10.0.0.1", "10.0.0.3"]) && !passes(&["10.0.0.2", "10.0.0.2"]));
     }

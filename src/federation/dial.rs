@@ -104,7 +104,7 @@ pub async fn identify(
 ///
 /// # Errors
 /// See [`LinkConnectionError`].
-pub async fn probe_address(
+pub(crate) async fn probe_address(
     address: &str,
     security: Security,
     cluster: Option<ClusterId>,
@@ -189,7 +189,7 @@ impl LinkConnection {
 
 /// The error for a refusal, or for an answer of the wrong kind.
 #[must_use]
-pub fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
+pub(crate) fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
     match answer {
         LinkAnswer::Refused(refused) => LinkConnectionError::Refused(refused.clone()),
         _ => LinkConnectionError::Protocol("it does not match the request".to_owned()),

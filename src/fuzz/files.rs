@@ -26,7 +26,7 @@ fn nodes_conf() {
     fuzz("fuzz::files::nodes_conf", |rng| {
         let bytes = bytes(rng, |_| CONF.into());
         fs::write(&file, &bytes).unwrap();
-        match config::read_whole(&file) {
+        match config::read_with_all_errors(&file) {
             Ok(nodes) => assert!((1..=crate::limits::NODES).contains(&nodes.nodes.len())),
             Err(wrong) => assert!(!wrong.is_empty(), "refused without a reason"),
         }

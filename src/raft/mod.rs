@@ -61,7 +61,7 @@ use std::collections::BTreeMap;
 pub use timing::TimingSummary;
 
 /// Log filter for openraft, which warns about ordinary events such as an unreachable peer.
-pub const LOG_FILTER: &str = "openraft=error";
+pub(crate) const LOG_FILTER: &str = "openraft=error";
 
 /// A server of the cluster, as configured in `nodes.conf`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -145,7 +145,7 @@ async fn append(store: &dyn Store, entries: Vec<LogEntry>) -> Result<(), StoreEr
 ///
 /// # Errors
 /// The store failed. Either nothing of the restore is visible then, or the node can start.
-pub(crate) async fn found_with(
+pub(crate) async fn finish_restore(
     store: &dyn Store,
     identity: Identity,
     own: Member,

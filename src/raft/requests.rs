@@ -108,7 +108,7 @@ impl Node {
 
     /// Node IDs and Raft IDs of the connected servers that know requests.
     #[must_use]
-    pub(crate) fn askable(&self) -> Vec<(u32, u64)> {
+    pub(crate) fn request_peers(&self) -> Vec<(u32, u64)> {
         let Some(mesh) = self.inner.ctx.mesh() else { return Vec::new() };
         let peers = mesh.peers();
         let peers = peers.borrow();

@@ -138,7 +138,7 @@ impl From<StoreError> for ServeError {
 impl ServeError {
     /// Converts the error of a node that was to listen on `address`.
     #[must_use]
-    pub fn of_start(error: StartError, address: SocketAddr) -> Self {
+    pub(crate) fn of_start(error: StartError, address: SocketAddr) -> Self {
         match error {
             StartError::Store(error) => error.into(),
             StartError::Listen(error) => Self::Listen { what: "the other servers", address, error },
@@ -148,7 +148,7 @@ impl ServeError {
 
     /// Converts a node's reason to stop; `None` for a regular shutdown.
     #[must_use]
-    pub fn of_stop(reason: StopReason) -> Option<Self> {
+    pub(crate) fn of_stop(reason: StopReason) -> Option<Self> {
         match reason {
             StopReason::Shutdown => None,
             StopReason::Disk(text) => Some(Self::Disk(text)),

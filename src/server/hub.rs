@@ -143,7 +143,7 @@ pub struct Mailbox {
 impl Hub {
     /// Adds a session, which gets no events yet.
     #[must_use]
-    pub fn attach(&self) -> Mailbox {
+    pub(crate) fn attach(&self) -> Mailbox {
         let session_queue = Arc::<SessionQueue>::default();
         let mut tables = self.lock();
         tables.last += 1;
@@ -162,13 +162,13 @@ impl Hub {
 
     /// The number of sessions that are logged in.
     #[must_use]
-    pub fn logged_in(&self) -> usize {
+    pub(crate) fn logged_in(&self) -> usize {
         self.lock().devices.len()
     }
 
     /// Sends an entry's events to the sessions they are for. Must be called in log order, after the
     /// entry is visible in the state and the store.
-    pub fn publish(&self, index: u64, notes: Vec<(Audience, SessionEvent)>) {
+    pub(crate) fn publish(&self, index: u64, notes: Vec<(Audience, SessionEvent)>) {
         let mut tables = self.lock();
         let mut by_session: BTreeMap<SessionId, Vec<SessionEvent>> = BTreeMap::new();
         for (audience, note) in notes {
@@ -217,7 +217,7 @@ impl Hub {
     }
 
     /// Makes every session catch up, because the state was replaced.
-    pub fn mark_all_behind(&self) {
+    pub(crate) fn mark_all_behind(&self) {
         for entry in self.lock().sessions.values() {
             entry.session_queue.behind.store(true, Ordering::Release);
             entry.session_queue.wake.notify_one();
@@ -337,7 +337,7 @@ const QUEUE: usize = limits::SESSION_QUEUE_BYTES;
 
 impl Mailbox {
     /// The session is logging in as this device, and gets the events of the device's logins.
-    pub fn begin_login(&self, device: DeviceId) {
+    pub(crate) fn begin_login(&self, device: DeviceId) {
         let mut tables = self.hub.lock();
         let Some(entry) = tables.sessions.get_mut(&self.id) else { return };
         if entry.epoch.is_some() {
@@ -349,7 +349,7 @@ impl Mailbox {
 
     /// Logs the session in with this epoch, and ends an older session of the device. If the device
     /// has got a newer epoch meanwhile, this session ends instead.
-    pub fn finish_login(&self, user: UserId, device: DeviceId, epoch: u64) {
+    pub(crate) fn finish_login(&self, user: UserId, device: DeviceId, epoch: u64) {
         let mut guard = self.hub.lock();
         let tables = &mut *guard;
         let there = tables.devices.get(&device).filter(|id| **id != self.id);
@@ -386,7 +386,7 @@ impl Mailbox {
     }
 
     /// Returns the next delivery without waiting.
-    pub fn try_next(&mut self) -> Option<SessionEvents> {
+    pub(crate) fn try_next(&mut self) -> Option<SessionEvents> {
         let delivery = self.session_queue.pop()?;
         self.taken(&delivery);
         Some(delivery)
@@ -395,7 +395,7 @@ impl Mailbox {
     /// Returns true, once, if deliveries were dropped and the queue is empty by now. Read the state
     /// after this call: later changes arrive as deliveries.
     #[must_use]
-    pub fn take_behind(&self) -> bool {
+    pub(crate) fn take_behind(&self) -> bool {
         self.session_queue.lock().is_empty()
             && self.session_queue.behind.swap(false, Ordering::AcqRel)
     }
@@ -414,7 +414,7 @@ impl Mailbox {
 
     /// Whether a newer connection of the device has replaced this one.
     #[must_use]
-    pub fn replaced(&self) -> bool {
+    pub(crate) fn replaced(&self) -> bool {
         self.session_queue.replaced.load(Ordering::Acquire)
     }
 

@@ -131,19 +131,19 @@ impl Replica {
     }
 
     /// Sets the cluster's ID, if this server founds it.
-    pub fn set_founding_id(&mut self, cluster: ClusterId) {
+    pub(crate) fn set_founding_id(&mut self, cluster: ClusterId) {
         self.founding = cluster;
     }
 
     /// Sets the commands that follow the founding, if this server founds the cluster.
-    pub fn set_first_commands(&mut self, commands: &[Command]) {
+    pub(crate) fn set_first_commands(&mut self, commands: &[Command]) {
         self.first_items = commands.iter().map(log::encode_command).collect();
     }
 
     /// Uses the creation time of the server's keys as a lower bound for the current time: the
     /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
     #[must_use]
-    pub fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
+    pub(crate) fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
         let past_ms = keys.map_or(0, |keys| keys.made_ms());
         Self { past_ms, ..self }
     }

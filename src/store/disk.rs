@@ -40,7 +40,7 @@ pub enum DiskRoom {
 impl DiskRoom {
     /// Decodes another server's value; unknown numbers count as `Enough`.
     #[must_use]
-    pub const fn of_number(number: u32) -> Self {
+    pub(crate) const fn of_number(number: u32) -> Self {
         match number {
             2 => Self::Reserve,
             3 => Self::Spent,
@@ -59,7 +59,7 @@ impl Disk {
 
     /// Bytes that new messages must leave free.
     #[must_use]
-    pub fn reserve(&self) -> u64 {
+    pub(crate) fn reserve(&self) -> u64 {
         (self.total / 20).clamp(RESERVE.0, RESERVE.1).min(self.total / SMALL)
     }
 

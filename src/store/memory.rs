@@ -99,22 +99,22 @@ impl Memory {
     }
 
     /// Makes the sync of the next append fail, and every later write.
-    pub fn fail_next_append(&self) {
+    pub(crate) fn fail_next_append(&self) {
         self.lock().fail_append = true;
     }
 
     /// Makes the next commit fail, and every later write.
-    pub fn fail_next_commit(&self) {
+    pub(crate) fn fail_next_commit(&self) {
         self.lock().fail_commit = true;
     }
 
     /// Holds syncs back: nothing becomes durable until [`Memory::release_syncs`].
-    pub fn hold_syncs(&self) {
+    pub(crate) fn hold_syncs(&self) {
         self.lock().hold = true;
     }
 
     /// Runs the held syncs in order; later ones run immediately.
-    pub fn release_syncs(&self) {
+    pub(crate) fn release_syncs(&self) {
         self.lock().hold = false;
         self.call_back();
     }
@@ -123,7 +123,7 @@ impl Memory {
     /// readable but their callbacks fail, including held ones, and every other write fails, all
     /// with [`StoreError::Unavailable`]. Entries appended meanwhile are lost when the store becomes
     /// available again.
-    pub fn set_unavailable(&self, unavailable: bool) {
+    pub(crate) fn set_unavailable(&self, unavailable: bool) {
         {
             let mut inner = self.lock();
             match (unavailable, inner.durable_bounds.take()) {
@@ -143,7 +143,7 @@ impl Memory {
     }
 
     /// Simulates that another process owns the data: [`Store::holds`] returns false.
-    pub fn set_taken(&self, taken: bool) {
+    pub(crate) fn set_taken(&self, taken: bool) {
         self.lock().taken = taken;
     }
 

@@ -45,7 +45,7 @@ use disk::{Disk, DiskRoom};
 use record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 
 /// Why a program without the feature `mongodb` refuses a database.
-pub const NO_MONGODB: &str =
+pub(crate) const NO_MONGODB: &str =
     "this program was built without MongoDB: build it with the default features";
 
 /// Called exactly once, in queue order, when the append is durable or has failed.

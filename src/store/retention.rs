@@ -41,7 +41,7 @@ pub struct Upkeep {
 
 impl Upkeep {
     /// Stops removals, so that the history stays complete for a state that is read after this call.
-    pub async fn pin(&self) -> HistoryPin {
+    pub(crate) async fn pin(&self) -> HistoryPin {
         Arc::clone(&self.pins).read_owned().await
     }
 

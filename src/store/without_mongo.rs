@@ -18,7 +18,7 @@ pub fn open(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
-pub fn reopen(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
+pub(crate) fn reopen(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
@@ -26,11 +26,11 @@ pub fn is_empty(_: &DatabaseLocation) -> Refusal<bool> {
     ready(Err(refusal()))
 }
 
-pub fn move_aside(_: &DatabaseLocation) -> Refusal<Option<String>> {
+pub(crate) fn move_aside(_: &DatabaseLocation) -> Refusal<Option<String>> {
     ready(Err(refusal()))
 }
 
-pub fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
+pub(crate) fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
     ready(Err(refusal()))
 }
 

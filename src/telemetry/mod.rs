@@ -60,13 +60,13 @@ impl Log {
     ///
     /// # Errors
     /// If `level` is neither a level nor a valid filter; nothing changes then.
-    pub fn set_level(&self, level: &str) -> Result<(), String> {
+    pub(crate) fn set_level(&self, level: &str) -> Result<(), String> {
         let filter = filters(level, self.quiet)?;
         self.filter.reload(filter).map_err(|why| why.to_string())
     }
 
     /// Reopens the log file under its usual name, after it was renamed or removed.
-    pub fn reopen(&self) {
+    pub(crate) fn reopen(&self) {
         self.reopen.iter().for_each(Reopen::now);
     }
 }
@@ -129,7 +129,7 @@ where
 /// the level or filters. Dropping the guard writes buffered lines. Returns `None`, and logs
 /// nothing, if the file cannot be opened.
 #[must_use]
-pub fn to_file(dir: &Path, name: &str) -> Option<WorkerGuard> {
+pub(crate) fn to_file(dir: &Path, name: &str) -> Option<WorkerGuard> {
     let Files { lines, guard, .. } = Files::open(&dir.join("log"), name, KEPT_FILES).ok()?;
     let level = std::env::var("RUSTCHAT_LOG").unwrap_or_default();
     let filter = filters(&level, "").ok().filter(|_| !level.is_empty());

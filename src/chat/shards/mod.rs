@@ -68,14 +68,14 @@ impl ShardMap {
 
     /// The slots of which a server has every message.
     #[must_use]
-    pub fn held_by(&self, raft_id: u64) -> Slots {
+    pub(crate) fn held_by(&self, raft_id: u64) -> Slots {
         let otherwise = if self.is_sharded() { Slots::NONE } else { Slots::ALL };
         self.server(raft_id).map_or(otherwise, |server| server.held)
     }
 
     /// The slots whose new messages a server stores: those that it holds or copies.
     #[must_use]
-    pub fn kept_by(&self, raft_id: u64) -> Slots {
+    pub(crate) fn kept_by(&self, raft_id: u64) -> Slots {
         self.held_by(raft_id) | self.server(raft_id).map_or(Slots::NONE, |server| server.wanted)
     }
 
@@ -86,7 +86,7 @@ impl ShardMap {
     /// The configured number of copies, or fewer if fewer servers keep history. Servers that are
     /// down count.
     #[must_use]
-    pub fn needed_copies(&self) -> usize {
+    pub(crate) fn needed_copies(&self) -> usize {
         let keeps = |server: &&Holder| {
             (server.capacity > 0 && server.leaving_until_ms == 0) || !server.wanted.is_empty()
         };
@@ -96,7 +96,7 @@ impl ShardMap {
     /// The slots whose surplus copies can be dropped: all their planned copies are complete, and on
     /// servers that are `up`.
     #[must_use]
-    pub fn releasable(&self, up: impl Fn(u64) -> bool) -> Slots {
+    pub(crate) fn releasable(&self, up: impl Fn(u64) -> bool) -> Slots {
         let (mut surplus, mut waiting) = (Slots::NONE, Slots::NONE);
         for server in &self.servers {
             surplus |= server.held - server.wanted;
@@ -108,7 +108,7 @@ impl ShardMap {
     }
 
     /// Ends the sharding for a restore without a log. Slots outside `held` become incomplete.
-    pub fn collapse(&mut self, held: Slots) {
+    pub(crate) fn collapse(&mut self, held: Slots) {
         self.incomplete |= !held;
         self.servers.clear();
         self.version = self.version.wrapping_add(1);

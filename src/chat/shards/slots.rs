@@ -8,7 +8,7 @@ use std::ops::{BitAnd, BitOr, BitOrAssign, Not, Sub};
 pub type Slot = u8;
 
 /// Enough to size a server's share in steps of 0.4 % of the history. Part of the format.
-pub const SLOTS: usize = 256;
+pub(crate) const SLOTS: usize = 256;
 /// Consecutive messages of a conversation that lie in one slot. A stored row that crosses a
 /// boundary is kept for both slots, so a range is much longer than a row. Part of the format.
 pub const RANGE_MESSAGES: u64 = 16_384;
@@ -25,13 +25,13 @@ pub const fn slot_of(conversation: ConversationId, seq: u64) -> Slot {
 
 /// First and last seq of the range that contains a seq.
 #[must_use]
-pub const fn range_of(seq: u64) -> (u64, u64) {
+pub(crate) const fn range_of(seq: u64) -> (u64, u64) {
     let before = seq.saturating_sub(1) / RANGE_MESSAGES * RANGE_MESSAGES;
     (before + 1, before.saturating_add(RANGE_MESSAGES))
 }
 
 /// Splits `from..=to` at range boundaries.
-pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
+pub(crate) fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
     let starts = std::iter::successors(Some(from), |seq| range_of(*seq).1.checked_add(1));
     starts.take_while(move |seq| *seq <= to).map(move |seq| (seq, range_of(seq).1.min(to)))
 }
@@ -41,7 +41,7 @@ pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
 pub struct Slots(pub [u8; SLOTS / 8]);
 
 impl Slots {
-    pub const NONE: Self = Self([0; SLOTS / 8]);
+    pub(crate) const NONE: Self = Self([0; SLOTS / 8]);
     pub const ALL: Self = Self([u8::MAX; SLOTS / 8]);
 
     #[must_use]

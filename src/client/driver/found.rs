@@ -13,7 +13,7 @@ impl Driver {
         match self.check_device(&found) {
             Ok(true) => {}
             Ok(false) => return self.find(),
-            Err(error) => return self.session.on_hopeless(error),
+            Err(error) => return self.session.on_fatal_error(error),
         }
         self.security = found.security;
         self.guest_pending = found.visit;
@@ -44,7 +44,9 @@ impl Driver {
             FindError::Changed(error) if self.session.has_been_live() => {
                 self.wait(None, error.to_string());
             }
-            FindError::Choose(error) | FindError::Changed(error) => self.session.on_hopeless(error),
+            FindError::Choose(error) | FindError::Changed(error) => {
+                self.session.on_fatal_error(error)
+            }
         }
     }
 

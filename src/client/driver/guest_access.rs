@@ -46,7 +46,7 @@ impl Driver {
             }
             None => {
                 let (user, home) = (self.session.user_name().to_owned(), self.home());
-                self.session.on_hopeless(ClientError::NoCertificate { user, home });
+                self.session.on_fatal_error(ClientError::NoCertificate { user, home });
             }
         }
     }
@@ -67,7 +67,7 @@ impl Driver {
             Err(GuestError::Fatal(error)) if self.session.has_been_live() => {
                 self.wait(None, error.to_string());
             }
-            Err(GuestError::Fatal(error)) => self.session.on_hopeless(error),
+            Err(GuestError::Fatal(error)) => self.session.on_fatal_error(error),
         }
     }
 
@@ -82,7 +82,7 @@ impl Driver {
         self.finder.away = Some((cluster, servers));
         // From here on the connection leads to the home cluster, which has proved its key.
         self.authority = conn.authority;
-        self.session.comes_by(Some(via));
+        self.session.set_relay(Some(via));
         self.link = LinkState::Up(Box::new(conn));
         self.session.on_connected(self.now(), to, true);
     }

@@ -271,7 +271,7 @@ fn a_server_that_a_recovery_left_behind_is_left() {
 
 fn guest(token: Option<Bytes>) -> Session {
     let mut session = Session::new(identity(token, Some("secret"), true));
-    session.comes_by(Some(Via { cluster: "west".into(), seat: 2 }));
+    session.set_relay(Some(Via { cluster: "west".into(), seat: 2 }));
     session
 }
 

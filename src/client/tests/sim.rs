@@ -115,7 +115,8 @@ impl Sim {
     /// Creates the session of a new process.
     fn next_session(&self) -> Session {
         let places = StartPositions { at: self.had.clone(), complete: true };
-        session(self.outbox.done(), self.had.clone()).going_on(self.own_position.then_some(places))
+        session(self.outbox.done(), self.had.clone())
+            .starting_at(self.own_position.then_some(places))
     }
 
     pub(super) fn say(&mut self, to: Target, count: u64) {

@@ -17,9 +17,9 @@ use std::time::Duration;
 /// The configuration file that is read by default, if it exists.
 pub const DEFAULT_FILE: &str = "/etc/rustchat/rustchat.toml";
 /// The variable with the path of the configuration file.
-pub const FILE_VARIABLE: &str = "RUSTCHAT_CONFIG";
+pub(crate) const FILE_VARIABLE: &str = "RUSTCHAT_CONFIG";
 /// The systemd credential with the database URL.
-pub const STORE_CREDENTIAL: &str = "store";
+pub(crate) const STORE_CREDENTIAL: &str = "store";
 /// Variables that other commands read, and that must not cause a warning.
 const OTHER_VARIABLES: [&str; 8] = [
     FILE_VARIABLE,
@@ -84,7 +84,7 @@ pub struct Given<T> {
 }
 
 impl<T> Given<T> {
-    pub fn default_of(value: T) -> Self {
+    pub(crate) fn default_of(value: T) -> Self {
         Self { value, origin: Origin::Default }
     }
 }

@@ -4,8 +4,8 @@
 use super::handshake::{Halves, HelloError};
 use super::{Context, HelloStage, PeerSlot, handshake, listener};
 use crate::limits::{
-    FRAME_BEFORE_LOGIN, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CALL, PEER_CONNECT, PEER_FRAGMENT,
-    PEER_HELLO, PEER_ORPHAN,
+    FRAME_BEFORE_LOGIN, PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT,
+    PEER_FRAGMENT, PEER_HELLO, PEER_TCP_USER_TIMEOUT,
 };
 use crate::tls::Stream;
 use crate::wire::connection;
@@ -48,7 +48,7 @@ pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;
     loop {
-        tokio::time::sleep(PEER_CALL).await;
+        tokio::time::sleep(PEER_ANNOUNCE_INTERVAL).await;
         if slot.current().is_none()
             && let Err(error) = open_connection(&context, &slot, attempt).await
         {
@@ -115,7 +115,7 @@ pub(super) fn prepare(stream: &TcpStream) -> std::io::Result<()> {
     #[cfg(target_os = "linux")]
     {
         socket.set_tcp_notsent_lowat(u32::try_from(PEER_FRAGMENT).unwrap_or(u32::MAX))?;
-        socket.set_tcp_user_timeout(Some(PEER_ORPHAN))?;
+        socket.set_tcp_user_timeout(Some(PEER_TCP_USER_TIMEOUT))?;
     }
     #[cfg(not(target_os = "linux"))]
     socket.set_send_buffer_size(2 * PEER_FRAGMENT)?;

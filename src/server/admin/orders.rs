@@ -124,7 +124,7 @@ async fn drain(
 ) -> Result<Response, AdminError> {
     // Only a server itself knows of its drain.
     let own = vec![state.client().to_owned()];
-    let rows = ask_all(own, limits::ADMIN_ASKS, None, state.security()).await;
+    let rows = ask_all(own, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
     let others: Vec<_> =
         rows.iter().filter_map(NodeReport::fresh).filter(|s| s.seat != node_id).collect();
     let voters: Vec<_> = others.iter().filter(|s| s.role != Role::Learner).collect();

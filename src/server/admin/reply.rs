@@ -36,7 +36,7 @@ impl AdminError {
         Self { code: StatusCode::FORBIDDEN, result: "forbidden", text: text.into() }
     }
 
-    pub fn malformed(text: impl Into<String>) -> Self {
+    pub(crate) fn malformed(text: impl Into<String>) -> Self {
         Self { code: StatusCode::BAD_REQUEST, result: "malformed", text: text.into() }
     }
 
@@ -45,7 +45,7 @@ impl AdminError {
         Self { code: StatusCode::NOT_FOUND, result: "missing", text: text.into() }
     }
 
-    pub fn unavailable(text: impl Into<String>) -> Self {
+    pub(crate) fn unavailable(text: impl Into<String>) -> Self {
         Self { code: StatusCode::SERVICE_UNAVAILABLE, result: "not_now", text: text.into() }
     }
 

@@ -334,7 +334,7 @@ fn check_role(
     if before == RoomRole::Owner
         && role.is_present()
         && role != before
-        && !chat.has_heir(room, user)
+        && !chat.has_other_local_member(room, user)
     {
         let text = "nobody else is in the room who could own it: add somebody first";
         return Err(AdminError::refused(text));

@@ -116,7 +116,7 @@ async fn metrics(State(state): State<AdminState>) -> Response {
 /// The status of the whole cluster. Every node is asked directly.
 async fn status(State(state): State<AdminState>) -> Response {
     let targets = vec![state.client().to_owned()];
-    let rows = ask_all(targets, limits::ADMIN_ASKS, None, state.security()).await;
+    let rows = ask_all(targets, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
     let judgement = judge::judge(&rows);
     let from = state.current_status(None).map(|status| status.seat);
     reply::document(StatusCode::OK, &document::document(&rows, &judgement, now_ms(), from))

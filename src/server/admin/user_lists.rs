@@ -69,7 +69,7 @@ fn listed(chat: &Chat, wanted: &ListQuery) -> Result<Value, AdminError> {
     }
     if let Some(name) = &wanted.conversations {
         let (user, after) = (named(chat, name)?.id, ConversationId::parse(after));
-        let ids = chat.ever_in(user).into_iter().filter(|id| Some(*id) > after);
+        let ids = chat.conversations_ever_used_by(user).into_iter().filter(|id| Some(*id) > after);
         return Ok(page(
             "conversations",
             "conversation",

@@ -52,7 +52,7 @@ impl<'a> Scan<'a> {
         let left = ctx.setup.state.read(|r| {
             let range =
                 |id| (id, if id == first { seq } else { 1 }, r.state.last_seq(id).unwrap_or(0));
-            r.state.ever_in(user).range(first..).copied().map(range).collect()
+            r.state.conversations_ever_used_by(user).range(first..).copied().map(range).collect()
         });
         Ok(Self { ctx, left, until: Instant::now() + REQUEST_TIME, is_incomplete: false })
     }

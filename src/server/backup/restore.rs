@@ -137,5 +137,5 @@ async fn found(
         incarnation: Some(fresh.incarnation),
         held: false,
     };
-    recovery::found_with(store, identity, own, (applied.into(), hash), state).await
+    recovery::finish_restore(store, identity, own, (applied.into(), hash), state).await
 }

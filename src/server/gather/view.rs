@@ -84,7 +84,8 @@ async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
     if !own.state.read(|r| r.state.shards().is_sharded()) {
         return None;
     }
-    let asked = own.node.askable().into_iter().map(|(id, _)| ask(own, id, request, LEASE_TIME));
+    let asked =
+        own.node.request_peers().into_iter().map(|(id, _)| ask(own, id, request, LEASE_TIME));
     join_all(asked).await.into_iter().flatten().map(|page| page.applied).max()
 }
 
@@ -107,7 +108,7 @@ impl Pinned {
 impl Holders for Pinned {
     fn others(&self, slots: Slots) -> Vec<u32> {
         let shards = self.own.state.read(|r| r.state.shards().clone());
-        let mut others = self.own.node.askable();
+        let mut others = self.own.node.request_peers();
         others.retain(|(_, id)| Some(*id) != self.except && shards.server(*id).is_some());
         others.sort_by_key(|(_, id)| Reverse((shards.held_by(*id) & slots).len()));
         others.into_iter().map(|(node_id, _)| node_id).collect()

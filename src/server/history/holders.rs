@@ -94,7 +94,7 @@ impl Holders {
 
     /// Node IDs of the servers to ask for a slot, the best first.
     pub(super) fn candidates(&self, map: &ShardMap, slot: Slot) -> Vec<u32> {
-        let up = self.node.askable();
+        let up = self.node.request_peers();
         lock(&self.timings).order(map, slot, up, Instant::now())
     }
 
@@ -141,7 +141,7 @@ impl Holders {
         &self,
         request: &HistoryRequest,
     ) -> FuturesUnordered<BoxFuture<'_, Option<HistoryAnswer>>> {
-        let (payload, up) = (request.encode(), self.node.askable().into_iter());
+        let (payload, up) = (request.encode(), self.node.request_peers().into_iter());
         up.map(|(node_id, _)| self.ask(node_id, Urgency::Page, payload.clone()).boxed()).collect()
     }
 

@@ -95,7 +95,7 @@ async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Recei
 async fn agree(ctx: &ServerContext, case: &PoisonCase, is_repeat: bool) -> bool {
     let begin = Instant::now();
     loop {
-        let connected = ctx.node.askable();
+        let connected = ctx.node.request_peers();
         let asked = connected.clone().into_iter().map(|(node_id, raft_id)| async move {
             let question = encode_question(case.index);
             let answer = ctx.node.ask(node_id, Topic::Quarantine, question, ASK_TIMEOUT).await;

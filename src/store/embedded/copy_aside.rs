@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 ///
 /// # Errors
 /// `NotOurs` if a process uses the directory, `Io` if it cannot be copied.
-pub fn copy_aside(dir: &Path) -> Result<PathBuf, StoreError> {
+pub(crate) fn copy_aside(dir: &Path) -> Result<PathBuf, StoreError> {
     files::make_private();
     let lock = dir::lock(dir)?;
     let mut number = 1_u32;

@@ -232,7 +232,7 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// `NotOurs` if a process uses the directory, `Io` if it cannot be moved.
-pub fn move_aside(dir: &Path) -> Result<MovedAside, StoreError> {
+pub(crate) fn move_aside(dir: &Path) -> Result<MovedAside, StoreError> {
     let lock = lock(dir)?;
     let text = fs::read_to_string(dir.join(IDENTITY));
     let identity = text.ok().and_then(|text| parse(&text));

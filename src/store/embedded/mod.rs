@@ -87,7 +87,7 @@ pub fn open(dir: &Path, node_id: u32, cluster: Option<ClusterId>) -> Result<Embe
 ///
 /// # Errors
 /// As [`open`].
-pub fn open_with(
+pub(crate) fn open_with(
     dir: &Path,
     node_id: u32,
     cluster: Option<ClusterId>,

@@ -3,7 +3,7 @@
 
 use super::fields::{FieldReader, date, hex, int, number};
 use crate::chat::ids::{ClusterId, DeviceId};
-use crate::chat::link::{Exported, Imported, Link, NewsPlace, Stop, Trust, UnseenRun};
+use crate::chat::link::{Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun};
 use crate::store::StoreError;
 use mongodb::bson::{Bson, Document, doc};
 
@@ -52,7 +52,7 @@ pub(super) fn read_link(read: &FieldReader<'_>) -> Result<Link, StoreError> {
     let former = former.map(|id| id.as_str().and_then(ClusterId::parse)).collect::<Option<_>>();
     // Older versions did not know rooms.
     let has_news = read.has("room_news");
-    let room_news = NewsPlace {
+    let room_news = RoomExportPosition {
         began_ms: if has_news { read.date("room_news_began_at")? } else { 0 },
         position: if has_news { read.number("room_news")? } else { 0 },
     };

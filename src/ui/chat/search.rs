@@ -8,7 +8,7 @@ use super::{jump, selection};
 use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::message::Run;
 use crate::chat::search::Pattern;
-use crate::client::export::ExportOrder;
+use crate::client::export::ExportRequest;
 use crate::client::{QueryError, SearchError, SearchPart, SearchQuery};
 use crate::report::transcript::Format;
 use crate::ui::editor::Editor;
@@ -30,7 +30,7 @@ pub(crate) enum SearchEffect {
     /// End the search.
     Stop,
     /// Write a conversation to a new file.
-    Export { order: ExportOrder, file: PathBuf },
+    Export { order: ExportRequest, file: PathBuf },
 }
 
 /// The answers to [`SearchEffect`].
@@ -268,7 +268,7 @@ pub(super) fn export(
     };
     let format = Format::of_file(Path::new(file));
     let (own_name, from_ms, to_ms) = (model.name.clone(), 0, u64::MAX);
-    let order = ExportOrder { place, own_name, from_ms, to_ms, format };
+    let order = ExportRequest { place, own_name, from_ms, to_ms, format };
     effects.push(Effect::Search(SearchEffect::Export { order, file: PathBuf::from(file) }));
     model.show_info(format!("Writing {file} …"));
     Ok(())

@@ -2,7 +2,7 @@
 
 use super::search::SearchMsg;
 use super::update::Msg;
-use crate::client::export::{ExportOrder, export_to};
+use crate::client::export::{ExportRequest, export_to};
 use crate::client::{Client, SearchQuery};
 use std::path::PathBuf;
 use tokio::sync::mpsc;
@@ -27,7 +27,7 @@ pub(super) async fn search(
 }
 
 /// Writes a conversation to a new file. Expands a leading `~`, because no shell is involved.
-pub(super) async fn export(client: Client, order: ExportOrder, file: PathBuf) -> Msg {
+pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) -> Msg {
     let home = file.strip_prefix("~").ok().zip(std::env::var_os("HOME"));
     let file = home.map_or_else(|| file.clone(), |(rest, home)| PathBuf::from(home).join(rest));
     let written = export_to(&client, &order, &file).await;

@@ -22,7 +22,7 @@ pub(crate) enum Action {
 }
 
 /// Carries out a change. Returns what was done, or why it failed, as text for the user.
-pub(crate) type Act =
+pub(crate) type ActionRunner =
     Arc<dyn Fn(Action) -> BoxFuture<'static, Result<String, String>> + Send + Sync>;
 
 impl Action {

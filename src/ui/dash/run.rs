@@ -1,6 +1,6 @@
 //! Runs the dashboard: passes keys, answers and time to the model, and carries out its effects.
 
-use super::admin::{Act, Action};
+use super::admin::{Action, ActionRunner};
 use super::player::Player;
 use super::record::{self, Round};
 use super::update::{Effect, Model, Msg, update};
@@ -40,7 +40,7 @@ pub(crate) struct Setup {
     /// Name of the theme; `None` picks one that suits the terminal.
     pub theme: Option<String>,
     /// Makes changes to the cluster; `None` if none are allowed.
-    pub act: Option<Act>,
+    pub act: Option<ActionRunner>,
     /// Where answers are recorded.
     pub record: Option<File>,
     /// A recording to play instead of asking nodes.
@@ -53,7 +53,7 @@ struct EffectRunner {
     stop: CancellationToken,
     sender: mpsc::Sender<Msg>,
     security: Security,
-    act: Option<Act>,
+    act: Option<ActionRunner>,
     record: Option<mpsc::Sender<String>>,
     /// Answers since the last tick, if they are recorded.
     round: Round,
@@ -135,7 +135,7 @@ impl EffectRunner {
     fn new(
         sender: mpsc::Sender<Msg>,
         security: Security,
-        act: Option<Act>,
+        act: Option<ActionRunner>,
         record: Option<File>,
         player: Option<Player>,
     ) -> Self {

@@ -3,7 +3,7 @@
 use crate::chat::command::{AddRemoteUser, Import, ObserveCluster, TrustCluster};
 use crate::chat::ids::{ChangeId, ConversationId, DeviceId};
 use crate::chat::link::{
-    Export, Exported, Imported, Link, Marks, Messages, NewsPlace, RoomExport, RoomNews,
+    Export, Exported, Imported, Link, Marks, Messages, RoomExport, RoomExportPosition, RoomNews,
     SharedSettings, Stop, Trust, UnseenRun,
 };
 use crate::wire::convert::{
@@ -276,7 +276,7 @@ impl TryFrom<pb::LinkRow> for Link {
             turned_down: l.turned_down,
             rows: l.rows,
             features: l.features,
-            room_news: NewsPlace { began_ms: l.news_began_ms, position: l.news_position },
+            room_news: RoomExportPosition { began_ms: l.news_began_ms, position: l.news_position },
         })
     }
 }

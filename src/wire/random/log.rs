@@ -11,7 +11,8 @@ use crate::chat::command::{
 };
 use crate::chat::ids::{ChangeId, LoginId};
 use crate::chat::link::{
-    ChainHash, Export, Exported, Imported, Link, Marks, Messages, NewsPlace, Stop, Trust, UnseenRun,
+    ChainHash, Export, Exported, Imported, Link, Marks, Messages, RoomExportPosition, Stop, Trust,
+    UnseenRun,
 };
 use crate::chat::name::UserName;
 use crate::chat::write::{self, Invitation, Meta, Registration, SentIndex, Write};
@@ -229,7 +230,7 @@ fn link(rng: &mut StdRng) -> Link {
         turned_down: rng.random(),
         rows: rng.random(),
         features: rng.random(),
-        room_news: NewsPlace { began_ms: rng.random(), position: rng.random() },
+        room_news: RoomExportPosition { began_ms: rng.random(), position: rng.random() },
     }
 }
 

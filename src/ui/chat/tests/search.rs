@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::client::SearchPart;
-use crate::client::export::ExportOrder;
+use crate::client::export::ExportRequest;
 use crate::report::transcript::Format;
 use crate::ui::chat::search::{SearchEffect, SearchMsg};
 
@@ -148,7 +148,7 @@ fn the_open_conversation_is_exported() {
     b.keys("ctrl+c alt+1 /export_out_age.json enter");
     let (place, own_name) = ("bob".to_owned(), "alice".to_owned());
     let (from_ms, to_ms, format) = (0, u64::MAX, Format::Json);
-    let order = ExportOrder { place, own_name, from_ms, to_ms, format };
+    let order = ExportRequest { place, own_name, from_ms, to_ms, format };
     let export = SearchEffect::Export { order, file: "out age.json".into() };
     assert!(b.effects.contains(&Effect::Search(export)), "{:?}", b.effects);
     b.msg(Msg::Search(SearchMsg::Exported(Err("no room".to_owned()))));
