@@ -75,7 +75,7 @@ mod tests {
         let (device, mut outbox) = Device::take(state.path(), "alice", None).unwrap();
         let why = check_removable(&look(), true, "alice").unwrap_err();
         assert_eq!(why.kind, Kind::Refused);
-        assert!(why.to_string().contains("a chat of alice runs here"), "{why}");
+        assert!(why.to_string().contains("a chat of alice is running here"), "{why}");
         let to = Target::Conversation(ConversationId(1));
         outbox.append(to, vec![Body::text("not sent")]).unwrap();
         drop((device, outbox));

@@ -183,7 +183,7 @@ async fn a_node_without_its_lease_does_not_report_a_rollback() {
     cluster.start(2).await;
     let fake = Fake::start(&cluster, &[2], |hello| hello.acknowledged = 9);
     let (_, reason) = fake.until_refused(&[2]).await;
-    assert!(reason.contains("no longer"), "{reason}");
+    assert!(reason.contains("may have taken over"), "{reason}");
     assert_eq!(cluster.node(2).stop_reason(), None, "it waits for its store");
 
     store.set_taken(false);

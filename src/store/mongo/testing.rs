@@ -48,6 +48,15 @@ impl Database {
         client.default_database().unwrap().drop().await.unwrap();
     }
 
+    /// Deletes all documents. Much faster than a new database, whose indexes are files to create.
+    pub(in crate::store) async fn clear(&self) {
+        let client = mongodb::Client::with_uri_str(&self.url).await.unwrap();
+        let database = client.default_database().unwrap();
+        for name in database.list_collection_names().await.unwrap() {
+            database.collection::<Document>(&name).delete_many(doc! {}).await.unwrap();
+        }
+    }
+
     /// Marks the owner's process as ended. A later process detects this by itself where it can see
     /// the earlier one.
     pub(in crate::store) async fn declare_free(&self) {

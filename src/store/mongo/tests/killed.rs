@@ -10,8 +10,6 @@ use crate::store::samples::{EAST, Sample, SampleEntry, append, entry, take_all, 
 use crate::store::{Store, StoreError};
 use std::sync::Mutex;
 
-/// Number of kill points tested concurrently.
-const AT_ONCE: usize = 3;
 const VOTE: Vote = Vote { term: 2, node: 1, committed: true };
 /// Number of entries before the snapshot, and in total.
 const OWN: u64 = 8;
@@ -169,8 +167,7 @@ async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
 
 /// Runs the scenario until the store is killed after `at` writes, then again to its end. Returns
 /// false if the scenario has fewer writes.
-async fn killed_after(scenario: &Scenario, at: u64) -> bool {
-    let database = Database::fresh();
+async fn killed_after(database: &Database, scenario: &Scenario, at: u64) -> bool {
     let promised = Mutex::new(Promised::default());
     let store: Mongo = database.open(1).await.unwrap();
     store.tap().kill_after(at);
@@ -185,22 +182,26 @@ async fn killed_after(scenario: &Scenario, at: u64) -> bool {
     scenario.run_to_end(&store, &Mutex::default()).await.unwrap();
     scenario.check_end(&store, at).await;
     store.close().await.unwrap();
-    database.remove().await;
     was_killed
+}
+
+/// Calls `killed` for one kill point after the other, each on an empty database, until it returns
+/// false. Returns the number of points.
+async fn at_every_write(killed: impl AsyncFn(&Database, u64) -> bool) -> u64 {
+    let (database, mut at) = (Database::fresh(), 0);
+    while killed(&database, at).await {
+        database.clear().await;
+        at += 1;
+    }
+    database.remove().await;
+    at
 }
 
 async fn killed_everywhere(replaced: bool) {
     let scenario = Scenario::new(replaced).await;
-    let mut at = 0;
-    loop {
-        let many = (at..at + AT_ONCE as u64).map(|at| killed_after(&scenario, at));
-        let killed = futures::future::join_all(many).await;
-        at += AT_ONCE as u64;
-        if !killed.contains(&true) {
-            break;
-        }
-    }
-    assert!(at > 40, "the scenario has more writes than {at}");
+    let writes = at_every_write(async |database, at| killed_after(database, &scenario, at).await);
+    let writes = writes.await;
+    assert!(writes > 40, "the scenario has more writes than {writes}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -230,8 +231,8 @@ async fn catch_up(store: &dyn Store, steps: Vec<SampleEntry>) -> Result<(), Stor
 
 /// Deletes messages until the store is killed after `at` writes, then restarts it and finishes.
 /// Returns false if there are fewer writes.
-async fn killed_while_deleting(at: u64) -> bool {
-    let (database, peer, mut sample) = (Database::fresh(), Memory::new(2), Sample::new());
+async fn killed_while_deleting(database: &Database, at: u64) -> bool {
+    let (peer, mut sample) = (Memory::new(2), Sample::new());
     take_all(&peer, sample.secrets()).await;
     take_all(&peer, sample.clone().deletions()).await;
     let store = database.open(1).await.unwrap();
@@ -247,21 +248,12 @@ async fn killed_while_deleting(at: u64) -> bool {
     let (found, expected) = (exported(&store, u64::MAX).await, exported(&peer, u64::MAX).await);
     assert_eq!(found, expected, "killed after {at} writes");
     store.close().await.unwrap();
-    database.remove().await;
     was_killed
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn killed_within_a_deletion_it_keeps_no_deleted_text() {
-    let mut at = 0;
-    loop {
-        let many = (at..at + AT_ONCE as u64).map(killed_while_deleting);
-        let killed = futures::future::join_all(many).await;
-        at += AT_ONCE as u64;
-        if !killed.contains(&true) {
-            break;
-        }
-    }
-    assert!(at > 20, "there are more writes than {at}");
+    let writes = at_every_write(killed_while_deleting).await;
+    assert!(writes > 20, "there are more writes than {writes}");
 }

@@ -242,7 +242,7 @@ fn search_results_are_displayed_harmlessly() {
             let part = Ok(SearchPart::Found { runs, back_to_ms: 0, searched: 1 });
             b.msg(Msg::Search(SearchMsg::Part { number: 1, part }));
             drawn(&b, name);
-            assert!(b.screen().contains("2 found yet"), "{name}: {}", b.screen());
+            assert!(b.screen().contains("2 found so far"), "{name}: {}", b.screen());
         }
     }
 }

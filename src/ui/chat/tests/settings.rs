@@ -113,7 +113,7 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     b.keys("/queue_drop_3 enter");
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(3)], edit: None }));
     b.keys("/queue_edit_9 enter");
-    assert_eq!(b.flash(), "No message 9: 3 wait");
+    assert_eq!(b.flash(), "No message 9: the queue has 3");
     // Once it is committed, it says when it was written.
     b.keys("ctrl+u alt+1");
     let (ids, at_ms) = (vec![LocalId(1)], b.model.now_ms);
