@@ -1,6 +1,13 @@
 //! Memory and processor time of this process, and a hash that identifies its executable.
 
+use std::fs::File;
+use std::io::Read;
 use std::sync::OnceLock;
+
+/// Linkers put an executable's notes within this many bytes of its start.
+const HEAD_BYTES: u64 = 4096;
+/// The type and the name of the ELF note that precede the build ID, in little-endian order.
+const BUILD_ID_NOTE: &[u8] = b"\x03\0\0\0GNU\0";
 
 /// Resident memory of this process, in bytes, if the system reports it.
 #[must_use]
@@ -21,22 +28,33 @@ pub(super) fn cpu_ms() -> Option<u64> {
     Some(all * 1000 / rustix::param::clock_ticks_per_second())
 }
 
-/// The first 16 digits of the BLAKE3 hash of this executable. Computed once in a thread of its own;
-/// empty until then, and if the executable cannot be read.
+/// The first 16 digits of a hash of this executable. Found once in a thread of its own; empty until
+/// then, and if the executable cannot be read.
 pub(super) fn build() -> &'static str {
     static BUILD: OnceLock<String> = OnceLock::new();
     static BEGUN: OnceLock<()> = OnceLock::new();
     BEGUN.get_or_init(|| {
-        std::thread::spawn(|| BUILD.set(hash_of_executable().unwrap_or_default()));
+        let hash = || hash_of(File::open("/proc/self/exe").ok()?);
+        std::thread::spawn(move || BUILD.set(hash().unwrap_or_default()));
     });
     BUILD.get().map_or("", String::as_str)
 }
 
-fn hash_of_executable() -> Option<String> {
-    let mut file = std::fs::File::open("/proc/self/exe").ok()?;
-    let mut hasher = blake3::Hasher::new();
-    hasher.update_reader(&mut file).ok()?;
-    Some(hasher.finalize().to_hex().as_str().chars().take(16).collect())
+/// The build ID, which the linker has computed; without one, BLAKE3 of the whole file.
+fn hash_of(mut executable: impl Read) -> Option<String> {
+    let mut head = Vec::new();
+    executable.by_ref().take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    let id = memchr::memmem::find(&head, BUILD_ID_NOTE)
+        .and_then(|at| head[at + BUILD_ID_NOTE.len()..].first_chunk::<8>().copied());
+    let hash = match id {
+        Some(id) => id,
+        None => {
+            let mut hasher = blake3::Hasher::new();
+            hasher.update(&head).update_reader(executable).ok()?;
+            *hasher.finalize().as_bytes().first_chunk()?
+        }
+    };
+    Some(format!("{:016x}", u64::from_be_bytes(hash)))
 }
 
 #[cfg(test)]
@@ -50,6 +68,14 @@ mod tests {
         while cpu_ms().unwrap() < begin + 20 {
             std::hint::black_box(blake3::hash(&[0; 4096]));
         }
-        assert_eq!(hash_of_executable().unwrap().len(), 16);
+    }
+
+    #[test]
+    fn an_executable_is_identified_by_its_build_id_or_else_by_its_contents() {
+        let noted = [b"\x7fELF\x04\0\0\0\x14\0\0\0", BUILD_ID_NOTE, b"\x00\x01abcdefgh"].concat();
+        assert_eq!(hash_of(&noted[..]).unwrap(), "0001616263646566");
+        let plain = vec![7; 10_000];
+        assert_eq!(hash_of(&plain[..]).unwrap(), blake3::hash(&plain).to_hex()[..16]);
+        assert_eq!(hash_of(File::open("/proc/self/exe").unwrap()).unwrap().len(), 16);
     }
 }
