@@ -11,7 +11,7 @@ const READ_TIMES: usize = 256;
 
 /// A user's markers in a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Markers {
+pub(crate) struct Markers {
     pub delivered: u64,
     pub read: u64,
     /// Seq of the last message: the upper bound of both markers.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 #[derive(Debug, thiserror::Error)]
-pub enum StartError {
+pub(crate) enum StartError {
     /// The store failed, or holds data that this node must not use. The variant decides the exit
     /// code.
     #[error(transparent)]
@@ -20,7 +20,7 @@ pub enum StartError {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum StopReason {
+pub(crate) enum StopReason {
     /// `shutdown` was called, or the token was cancelled.
     #[error("a stop was requested")]
     Shutdown,

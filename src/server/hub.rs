@@ -18,7 +18,7 @@ pub(super) type SessionId = u64;
 
 /// The sessions that an event is for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Audience {
+pub(crate) enum Audience {
     /// The session of this device.
     Device(DeviceId),
     /// The sessions that are logging in as this device.
@@ -34,7 +34,7 @@ pub enum Audience {
 
 /// New messages in a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Posted {
+pub(crate) struct Posted {
     pub conversation: ConversationId,
     pub first_seq: u64,
     pub last_seq: u64,
@@ -47,7 +47,7 @@ pub struct Posted {
 
 /// One event for a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SessionEvent {
+pub(crate) enum SessionEvent {
     Posted(Posted),
     /// Any event but [`Event::Posted`].
     Event(Event),
@@ -55,7 +55,7 @@ pub enum SessionEvent {
 
 /// The events of one log entry for one session.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SessionEvents {
+pub(crate) struct SessionEvents {
     pub index: u64,
     /// In the order in which they happened; never empty.
     pub events: Vec<SessionEvent>,
@@ -134,7 +134,7 @@ pub struct Hub {
 }
 
 /// A session's end of the hub. Dropping it removes the session.
-pub struct Mailbox {
+pub(crate) struct Mailbox {
     id: SessionId,
     session_queue: Arc<SessionQueue>,
     hub: Hub,
@@ -376,7 +376,7 @@ impl Mailbox {
 
     /// Waits for the next delivery, if `take` is set. Returns `None` when a flag may have been set:
     /// check the flags then. Cancel-safe.
-    pub async fn next(&mut self, take: bool) -> Option<SessionEvents> {
+    pub(crate) async fn next(&mut self, take: bool) -> Option<SessionEvents> {
         let there = take.then(|| self.try_next()).flatten();
         if there.is_some() {
             return there;
@@ -419,7 +419,7 @@ impl Mailbox {
     }
 
     #[must_use]
-    pub fn revoked(&self) -> bool {
+    pub(crate) fn revoked(&self) -> bool {
         self.session_queue.revoked.load(Ordering::Acquire)
     }
 

@@ -3,7 +3,8 @@
 
 mod slots;
 
-pub use slots::{RANGE_MESSAGES, SLOTS, Slot, Slots, range_of, ranges, slot_of};
+pub use slots::{RANGE_MESSAGES, Slot, Slots, slot_of};
+pub(crate) use slots::{SLOTS, range_of, ranges};
 
 use super::changes::Changes;
 use super::state::{SHARDS_FORMAT, State};

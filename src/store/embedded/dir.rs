@@ -24,7 +24,7 @@ pub(super) const STATE: &str = "state";
 const TITLE: &str = "rustchat data directory, format 1";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MovedAside {
+pub(crate) struct MovedAside {
     /// The new path.
     pub to: PathBuf,
     /// The identity of the data, if it is still readable.

@@ -32,8 +32,8 @@ mod scrub;
 mod state;
 mod write_buffer;
 
-pub use copy_aside::copy_aside;
-pub use dir::{MovedAside, move_aside};
+pub(crate) use copy_aside::copy_aside;
+pub(crate) use dir::move_aside;
 pub(super) use inspect::open_stopped;
 
 use super::deletions;
