@@ -39,7 +39,7 @@ impl Drop for Seed {
 
 /// The number of seeds for a slow simulation: `count` with `RUSTCHAT_TEST_LONG`, else a third.
 pub(crate) fn up_to(count: u64) -> u64 {
-    if std::env::var_os("RUSTCHAT_TEST_LONG").is_some() { count } else { count / 3 }
+    crate::support::long::usual_or_long(count / 3, count)
 }
 
 /// Runs a test with `count` seeds, or only with the one in `RUSTCHAT_SEED`.

@@ -2,6 +2,7 @@
 //! new or was restarted.
 
 use crate::harness::{Cluster, LEADER, Path, Stores, over_every_store, wait_until, watch};
+use crate::support::long::usual_or_long;
 use rustchat::wire::peer::MessageKind;
 use std::time::Duration;
 
@@ -9,9 +10,6 @@ over_every_store! {
     a_leader_that_dies_or_stops_is_replaced,
     a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower,
 }
-
-/// How long the servers are watched: in this time, nothing may happen.
-const QUIET: Duration = Duration::from_secs(20);
 
 /// The terms of the reachable servers, or an error if one of them is not a follower.
 fn terms(cluster: &Cluster) -> Result<Vec<(u32, u64)>, String> {
@@ -39,7 +37,9 @@ fn stay_quiet(clusters: &mut [(Cluster, u32)]) {
         });
         before.push((terms, asked));
     }
-    watch(QUIET, "no server asks for a vote and no term moves", || {
+    // Several times as long as a server waits before it campaigns.
+    let quiet = Duration::from_secs(usual_or_long(7, 20));
+    watch(quiet, "no server asks for a vote and no term moves", || {
         for ((cluster, up), (terms_then, votes_then)) in clusters.iter().zip(&before) {
             let votes = asked(cluster);
             let now = terms(cluster)?;

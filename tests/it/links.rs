@@ -2,6 +2,7 @@
 
 use crate::harness::{Cluster, LEADER, PrintedMessage, Stores, over_every_store, wait_until};
 use crate::rooms;
+use crate::support::long::usual_or_long;
 use crate::support::tcp_proxy::{Flow, TcpProxy};
 use std::time::Duration;
 
@@ -89,7 +90,7 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
     bob.register();
     alice.register();
     let (hears_a, hears_b) = (alice.tail(), bob.tail());
-    let count = if long() { 100_000 } else { 3_000 };
+    let count = usual_or_long(3_000, 100_000);
     let (there, back) = (numbered("there", count), numbered("back", count / 10));
     let sends_a = alice.start_sending("bob@east", &there);
     let sends_b = bob.start_sending("alice@west", &back);
@@ -119,10 +120,6 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
     east.leader();
     west.same_state();
     east.same_state();
-}
-
-fn long() -> bool {
-    std::env::var_os("RUSTCHAT_TEST_LONG").is_some()
 }
 
 /// How far each cluster has read the other's messages is stored in its own log.

@@ -5,6 +5,7 @@
 pub mod hostile;
 #[cfg(feature = "mongodb")]
 pub mod late_proxy;
+pub mod long;
 pub mod mongod;
 #[cfg(feature = "mongodb")]
 pub mod scripted;

@@ -132,7 +132,7 @@ fn no_hostile_sample_gets_through() {
 /// Tests all strings with `RUSTCHAT_TEST_LONG`, else as many as the time allows.
 #[test]
 fn fuzzed_strings_come_out_harmless() {
-    let all = std::env::var_os("RUSTCHAT_TEST_LONG").is_some();
+    let all = crate::support::long::usual_or_long(false, true);
     let start = Instant::now();
     for seed in 0..FUZZED {
         let rng = &mut StdRng::seed_from_u64(seed);

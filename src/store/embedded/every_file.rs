@@ -11,6 +11,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// Entries of 16 long messages each: enough data that some of it is written to tables.
@@ -20,6 +21,13 @@ const LENGTH: usize = 15_000;
 const PURGED: u64 = 30;
 const CASES: u64 = 40;
 
+/// Random, because a table would compress repeated text to almost nothing.
+static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
+    let mut rng = StdRng::seed_from_u64(0);
+    let text = |_| (0..LENGTH).map(|_| char::from(rng.random_range(b' '..b'~'))).collect();
+    (0..ENTRIES * 16).map(text).collect()
+});
+
 fn open(dir: &Path) -> Result<Embedded, StoreError> {
     recover::open(dir, 1, None, 1 << 20)
 }
@@ -28,12 +36,8 @@ fn open(dir: &Path) -> Result<Embedded, StoreError> {
 async fn each(mut act: impl AsyncFnMut(crate::store::samples::SampleEntry)) -> Sample {
     let mut sample = Sample::new();
     act(sample.found()).await;
-    for n in 0..ENTRIES {
-        // Random text, because a table would compress repeated text to almost nothing.
-        let mut rng = StdRng::seed_from_u64(n as u64);
-        let text = |_| (0..LENGTH).map(|_| char::from(rng.random_range(b' '..b'~'))).collect();
-        let all: Vec<String> = (0..16).map(text).collect();
-        act(sample.send(&all.iter().map(String::as_str).collect::<Vec<_>>())).await;
+    for entry in TEXTS.chunks(16) {
+        act(sample.send(&entry.iter().map(String::as_str).collect::<Vec<_>>())).await;
     }
     sample
 }

@@ -89,21 +89,6 @@ impl Servers {
         self.cluster.node_ids().into_iter().filter(|other| *other != node_id).collect()
     }
 
-    /// Kills leaders until the one on `node_id` leads.
-    #[track_caller]
-    pub fn lead(&mut self, node_id: u32) {
-        for _ in 0..10 {
-            let leader = self.cluster.leader().node_id;
-            if leader == node_id {
-                return;
-            }
-            self.cluster.kill(leader);
-            wait_until(LEADER, "another one leads", || self.cluster.agreed());
-            self.cluster.up(leader);
-        }
-        panic!("server {node_id} is never elected");
-    }
-
     fn of(&self, node_id: u32) -> Value {
         let all = self.cluster.status();
         all.into_iter()

@@ -2,15 +2,12 @@
 
 use super::fixture::{Chat, Servers};
 use crate::harness::{wait_until, watch};
+use crate::support::long::usual_or_long;
 use crate::support::mongod::{Server, host_of, mongo_uri};
 use crate::support::scripted::ScriptedServer;
 use crate::support::tcp_proxy::{Flow, From, Trap};
 use std::time::Duration;
 
-/// How long a database is unreachable; a minute if [`LONG`] is set.
-const AWAY: Duration = Duration::from_secs(12);
-/// If this variable is set, databases are unreachable for a minute.
-const LONG: &str = "RUSTCHAT_TEST_LONG";
 /// Delay in each direction. Together they exceed the timeout of a request.
 const TOO_SLOW: Duration = Duration::from_millis(1200);
 /// A delay that stays within the timeout of a request.
@@ -48,7 +45,7 @@ fn a_leader_whose_database_is_too_slow_cut_or_unreachable_steps_down_and_recover
 
 /// Checks that nothing changes while the database is unreachable.
 fn stays_away(servers: &Servers, node_id: u32) {
-    let away = if std::env::var_os(LONG).is_some() { Duration::from_mins(1) } else { AWAY };
+    let away = Duration::from_secs(usual_or_long(12, 60));
     watch(away, "the others go on", || {
         servers.given_up(node_id).ok_or_else(|| format!("{node_id} says that it is ready"))?;
         servers.cluster.leader_among(&servers.others(node_id));
@@ -116,7 +113,7 @@ fn a_leader_whose_database_is_full_steps_down_and_says_so() {
     let full = ScriptedServer::before(host_of(mongo_uri()));
     let uri = format!("mongodb://{}", full.address());
     let mut servers = Servers::on([&uri, mongo_uri(), mongo_uri()]);
-    servers.lead(1);
+    servers.cluster.make_leader(1);
     let chat = Chat::start(&servers.cluster);
     full.fill(true);
     let why = servers.goes_on_without(1);
@@ -136,7 +133,7 @@ fn a_leader_whose_mongodb_is_down_for_a_while_comes_back_when_it_is_up() {
     let mut private = Server::private();
     let uri = private.uri();
     let mut servers = Servers::on([&uri, mongo_uri(), mongo_uri()]);
-    servers.lead(1);
+    servers.cluster.make_leader(1);
     let chat = Chat::start(&servers.cluster);
     for end in [Server::stop, Server::kill] {
         end(&mut private);
@@ -144,7 +141,7 @@ fn a_leader_whose_mongodb_is_down_for_a_while_comes_back_when_it_is_up() {
         chat.flows();
         private.start();
         servers.comes_back(1);
-        servers.lead(1);
+        servers.cluster.make_leader(1);
         chat.flows();
     }
     let sent = chat.end();
