@@ -181,8 +181,9 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
     run(async {
         let (client, mut events) = start(&cluster, &alice, &recent);
         write(&client, "bob", "one").await;
+        assert_eq!(messages(&mut events, 1).await.len(), 1);
         bob.send("alice", &["two", "three"]);
-        assert_eq!(messages(&mut events, 3).await.len(), 3);
+        assert_eq!(messages(&mut events, 2).await.len(), 2);
         client.close().await;
     });
     cluster.kill_all();

@@ -100,8 +100,11 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         let heard = |said: Vec<crate::harness::PrintedMessage>, from: &str| -> Vec<String> {
             said.into_iter().filter(|said| said.from == from).map(|said| said.text).collect()
         };
-        tail.wait_for(old.len(), SOON);
-        old_tail.wait_for(new.len(), SOON);
+        // Each tail also prints what its own user has sent.
+        wait_until(SOON, "both have the other's last message", || {
+            let has_old = heard(tail.said(), "alice").last() == old.last();
+            (has_old && heard(old_tail.said(), "bob").last() == new.last()).then_some(())
+        });
         assert_eq!(heard(tail.end(), "alice"), old);
         assert_eq!(heard(old_tail.end(), "bob"), new);
         downgrades_by_a_backup(&mut cluster, &program, &backup);
