@@ -88,7 +88,7 @@ impl StoreKind {
             }
             #[cfg(feature = "mongodb")]
             Self::Database(database) | Self::Disturbed(database, _) => {
-                Arc::new(database.open(1).await.unwrap())
+                Arc::new(database.open_patiently().await)
             }
         }
     }

@@ -210,6 +210,8 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
     keeper.arg(if remove { home } else { Path::new("") });
     // Writes stall while a fifth of the cache is dirty, and hundreds of databases share it.
     keeper.args(["mongod", "--nounixsocket", "--wiredTigerCacheSizeGB", "2"]);
+    // A checkpoint of that many tables blocks new collections for seconds. The journal suffices.
+    keeper.args(["--syncdelay", "3600"]);
     keeper.args(["--setParameter", "diagnosticDataCollectionEnabled=false", "--bind_ip"]);
     keeper.arg(address.ip().to_string()).args(["--port", &address.port().to_string()]);
     keeper.arg("--dbpath").arg(data);

@@ -10,6 +10,9 @@ use mongodb::bson::Document;
 pub(in crate::store) use mongodb::bson::doc;
 use mongodb::options::ClientOptions;
 
+/// Number of attempts to open a store over a disturbed connection.
+const TRIES: u32 = 20;
+
 /// A test's own database. It remains until the server ends, unless it is removed.
 pub(in crate::store) struct Database {
     pub(in crate::store) url: String,
@@ -40,6 +43,17 @@ impl Database {
     pub(in crate::store) async fn open(&self, node_id: u32) -> Result<Mongo, StoreError> {
         let options = Db::parse(&self.url).await?;
         open_with(Db::new(options, "")?, &self.place(node_id)).await
+    }
+
+    /// Opens the store of server 1. Like a server, it tries again while the database is unavailable.
+    pub(in crate::store) async fn open_patiently(&self) -> Mongo {
+        for _ in 0..TRIES {
+            match self.open(1).await {
+                Err(StoreError::Unavailable(_)) => {}
+                store => return store.unwrap_or_else(|why| panic!("{}: {why}", self.url)),
+            }
+        }
+        panic!("{} could not be opened in {TRIES} tries", self.url)
     }
 
     /// Drops the database. Many of them make a server slow.

@@ -2,7 +2,6 @@
 //! connections.
 
 use super::killed::{Promised, Scenario};
-use crate::store::mongo::Mongo;
 use crate::store::mongo::testing::{Database, doc};
 use crate::store::record::{LogEntry, LogId, Vote};
 use crate::store::samples::{Sample, append, entry, take, texts};
@@ -12,8 +11,6 @@ use mongodb::bson::Document;
 use std::sync::Mutex;
 
 const SEEDS: u64 = 8;
-/// Number of attempts to open a store over a disturbed connection.
-const TRIES: u32 = 20;
 
 /// Every write (vote, end of the log, truncation, purge, checkpoints, documents) arrives again
 /// after newer ones, in the original order and in others.
@@ -23,7 +20,7 @@ async fn a_repeated_write_does_not_undo_a_newer_one() {
     for seed in 0..4 {
         let (database, line) = Database::behind_proxy();
         line.keep();
-        let store = database.open(1).await.unwrap();
+        let store = database.open_patiently().await;
         let mut sample = Sample::new();
         take(&store, sample.found()).await.unwrap();
         take(&store, sample.send(&["one", "two"])).await.unwrap();
@@ -42,7 +39,7 @@ async fn a_repeated_write_does_not_undo_a_newer_one() {
 
         assert!(line.again(seed) > 10);
         store.close().await.unwrap();
-        let store = database.open(1).await.unwrap();
+        let store = database.open_patiently().await;
         assert_eq!(store.vote(), Some(vote), "order {seed}");
         assert_eq!(store.read(0, 99).await.unwrap(), log, "order {seed}");
         assert_eq!(store.checkpoint(), sample.checkpoint, "order {seed}");
@@ -75,33 +72,22 @@ async fn a_faulty_connection_changes_nothing() {
     }
 }
 
-/// Opens the store, retrying while the connection is too bad, as a server does.
-async fn opened(database: &Database, seed: u64) -> Mongo {
-    for _ in 0..TRIES {
-        match database.open(1).await {
-            Err(StoreError::Unavailable(_)) => {}
-            store => return store.unwrap_or_else(|why| panic!("seed {seed}: {why}")),
-        }
-    }
-    panic!("seed {seed}: the store could not be opened in {TRIES} tries")
-}
-
 async fn disturbed(scenario: &Scenario, seed: u64) {
     let (database, line) = Database::behind_proxy();
     let promised = Mutex::new(Promised::default());
     line.disturb(seed);
-    let mut store = opened(&database, seed).await;
+    let mut store = database.open_patiently().await;
     // After the database was unavailable for too long, the store is opened again, as a server does.
     while let Err(error) = scenario.run_to_end(&store, &promised).await {
         assert!(matches!(error, StoreError::Unavailable(_)), "seed {seed}: {error}");
         drop(store);
-        store = opened(&database, seed).await;
+        store = database.open_patiently().await;
     }
     line.calm();
     for order in 0..3 {
         line.again(order * seed);
         store.close().await.unwrap();
-        store = opened(&database, seed).await;
+        store = database.open_patiently().await;
         scenario.check_end(&store, seed).await;
     }
     store.close().await.unwrap();
@@ -113,7 +99,7 @@ async fn disturbed(scenario: &Scenario, seed: u64) {
 async fn a_replaced_history_does_not_come_back() {
     let (database, line) = Database::behind_proxy();
     line.keep();
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     let mut other = Sample::new();
     take(&store, other.found()).await.unwrap();
     take(&store, other.send(&["another", "history", "and", "longer"])).await.unwrap();
@@ -141,7 +127,7 @@ async fn a_replaced_history_does_not_come_back() {
     // New messages take the positions of the late ones.
     take(&store, sample.send(&["three", "four", "five"])).await.unwrap();
     store.close().await.unwrap();
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     assert_eq!(page(&store).await, own(&["one", "two", "three", "four", "five"]));
     assert_eq!(store.checkpoint(), sample.checkpoint);
     store.close().await.unwrap();
@@ -153,7 +139,7 @@ async fn a_replaced_history_does_not_come_back() {
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn documents_without_write_numbers_are_valid() {
     let database = Database::fresh();
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     store.begin_import(true).await.unwrap();
@@ -173,7 +159,7 @@ async fn documents_without_write_numbers_are_valid() {
         let next = doc! { "$inc": { "epoch": 1_i64 } };
         all.collection::<Document>(name).update_many(doc! {}, next).await.unwrap();
     }
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     let page = store.history(sample.conversation(), 1, 99, 1 << 20).await.unwrap();
     assert_eq!(texts(page).len(), 2);
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
@@ -188,14 +174,14 @@ async fn late_writes_do_not_touch_a_node_that_rejoins() {
     let (database, line) = Database::behind_proxy();
     line.keep();
     for life in 1..5 {
-        let store = database.open(1).await.unwrap();
+        let store = database.open_patiently().await;
         line.again(life);
         assert_eq!(
             (store.checkpoint().applied, store.bounds().last, store.vote()),
             (None, None, None)
         );
         store.close().await.unwrap();
-        let store = database.open(1).await.unwrap();
+        let store = database.open_patiently().await;
         assert_eq!(
             (store.checkpoint().applied, store.bounds().last, store.vote()),
             (None, None, None)
@@ -208,7 +194,7 @@ async fn late_writes_do_not_touch_a_node_that_rejoins() {
         store.save_vote(Vote { term: life, node: 1, committed: false }).await.unwrap();
         line.again(0);
         store.close().await.unwrap();
-        let store = database.open(1).await.unwrap();
+        let store = database.open_patiently().await;
         assert_eq!(
             (store.checkpoint(), store.bounds().last),
             (sample.checkpoint.clone(), sample.checkpoint.applied)
@@ -225,7 +211,7 @@ async fn late_writes_do_not_touch_a_node_that_rejoins() {
 async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
     const LARGE: usize = 60_000;
     let (database, line) = Database::behind_proxy();
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     let large = |index: u64| LogEntry {
         id: LogId { term: 1, index },
         payload: Bytes::from(vec![index as u8; LARGE]),
@@ -236,7 +222,7 @@ async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
 
     // 3 MB at 1 MB a second.
     line.slow(Some(1_000_000));
-    let store = database.open(1).await.unwrap();
+    let store = database.open_patiently().await;
     assert_eq!(store.read(0, 99).await.unwrap(), entries);
     line.slow(None);
     store.close().await.unwrap();
