@@ -201,3 +201,17 @@ async fn any_damage_is_harmless_or_reported_with_a_remedy() {
     }
     assert!(refused > CASES / 4, "{refused} of {CASES} refused");
 }
+
+#[tokio::test]
+async fn a_misplaced_directory_is_reported_with_a_remedy() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("data");
+    open(&dir).unwrap().close().await.unwrap();
+    for misplaced in ["lost+found", "1/tables/99", "1/blobs/99"] {
+        let path = dir.join(super::dir::STATE).join("keyspaces").join(misplaced);
+        fs::create_dir_all(&path).unwrap();
+        let Err(StoreError::Corrupt(text)) = open(&dir) else { panic!("{misplaced} is accepted") };
+        assert!(text.contains(misplaced) && text.contains("serve --rejoin"), "{text}");
+        fs::remove_dir(path).unwrap();
+    }
+}

@@ -22,6 +22,7 @@ mod journal;
 #[cfg(test)]
 mod kill;
 mod layered;
+mod layout;
 mod log;
 #[cfg(test)]
 mod memory_use;

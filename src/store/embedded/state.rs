@@ -9,7 +9,7 @@
 use super::history::{History, key_of};
 use super::layered::{BufferedTables, copied};
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
-use super::{journal, reclaim};
+use super::{journal, layout, reclaim};
 use crate::chat::state::EDITS_FORMAT;
 use crate::chat::write::Write;
 use crate::limits::WRITE_BUFFER_SYNC;
@@ -138,6 +138,9 @@ fn hash_key(index: u64) -> Vec<u8> {
 impl StateStore {
     /// Opens the state in `dir` and discards what an unfinished snapshot left.
     pub(super) fn open(dir: &Path) -> Result<Self, StoreError> {
+        if let Some(path) = layout::misplaced_directory(dir)? {
+            return Err(corrupt_state(&format!("has an unexpected directory, {}", path.display())));
+        }
         journal::cut_torn_tail(dir)?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let db = Database::builder(dir)
