@@ -288,9 +288,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
         (voters.count() == 3 && cluster.agreed().is_some()).then_some(())
     });
     assert_eq!(cluster.status_json()["cluster"]["id"], *id);
-    wait_until(SOON, "three servers with the same state", || {
-        (cluster.same_state().len() == 3).then_some(())
-    });
+    cluster.same_state_on(3);
 
     // Alice's next run first sends her outbox: each message once, with a new number.
     let sent = alice.send("bob", &["after 1"]);

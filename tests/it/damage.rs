@@ -83,7 +83,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
                 (node.reachable && node.json["voter"] == true).then_some(())
             },
         );
-        assert_eq!(cluster.same_state().len(), 3, "{what}");
+        assert_eq!(cluster.same_state_on(3).len(), 3, "{what}");
     }
     // The majority needs the server that rejoined last, so that server has everything, too.
     assert_eq!(bob.tail().wait_for(sent, Duration::from_secs(20)).len(), sent);
@@ -202,7 +202,7 @@ fn an_emptied_directory_is_refused_and_rejoins() {
         let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
         (node.reachable && node.json["voter"] == true).then_some(())
     });
-    assert_eq!(cluster.same_state().len(), 3);
+    cluster.same_state_on(3);
 }
 
 /// A server that should refuse to run. It is killed on drop in case it does not.

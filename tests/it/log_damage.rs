@@ -4,6 +4,7 @@
 use crate::harness::{Cluster, Raw, copy, wait_until};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::DeviceId;
+use rustchat::chat::state::FORMAT;
 use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -145,6 +146,10 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
     let leader = cluster.leader().node_id;
     let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let data = cluster.node(victim).data.clone();
+    // The log must not grow after the copy, or the second harmless case would be a rollback.
+    wait_until(DETECTION, "the format is raised", || {
+        cluster.status().iter().all(|node| node.json["format"]["current"] == FORMAT).then_some(())
+    });
     fill(&cluster, leader, &data);
     let whole = cluster.same_state();
     // The guard file is written within 100 ms of the last append; a clean stop waits for it.
@@ -159,7 +164,7 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
         let (sent, log) = (cluster.paths().frames_of(victim), cluster.node(victim).wrote("log"));
         cluster.up(victim);
         if outcome == AllData {
-            follows_with_everything(&mut cluster, victim, &whole[0].json["hash"], &what);
+            follows_with_everything(&mut cluster, victim, whole[0].applied, &what);
             continue;
         }
         let status = cluster.node(victim).ended(DETECTION);
@@ -171,17 +176,13 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
 }
 
 /// Checks that the server runs, agrees with the others, and stops cleanly.
-fn follows_with_everything(
-    cluster: &mut Cluster,
-    victim: u32,
-    hash: &serde_json::Value,
-    what: &str,
-) {
+fn follows_with_everything(cluster: &mut Cluster, victim: u32, applied: u64, what: &str) {
     wait_until(DETECTION, &format!("{what}: it follows with everything"), || {
         assert!(cluster.node(victim).runs(), "{what}: {}", cluster.node(victim).wrote("log"));
-        let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
-        (node.reachable && node.json["leader"].is_string() && node.json["hash"] == *hash)
-            .then_some(())
+        let all = cluster.status();
+        let node = all.iter().find(|node| node.node_id == victim)?;
+        let agrees = all.iter().all(|other| other.json["hash"] == node.json["hash"]);
+        (node.json["leader"].is_string() && node.applied >= applied && agrees).then_some(())
     });
     cluster.signal(victim, "TERM");
     assert!(cluster.node(victim).ended(DETECTION).success(), "{what}: a clean stop");

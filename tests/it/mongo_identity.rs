@@ -134,7 +134,7 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
         assert_ne!(new.get("raft_id"), old.get("raft_id"), "{what}");
         assert_ne!(new.get("incarnation"), old.get("incarnation"), "{what}");
         assert_eq!(new.get("cluster"), old.get("cluster"), "{what}");
-        assert_eq!(cluster.same_state().len(), 3, "{what}");
+        assert_eq!(cluster.same_state_on(3).len(), 3, "{what}");
         let there = || (documents.find("messages", doc! {}).len() == sent.len()).then_some(());
         wait_until(SOON, "the messages are there again", there);
 

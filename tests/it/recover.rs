@@ -227,7 +227,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     cluster.leader();
     wait_for_voters(&cluster, 3);
     alice.send("bob", &["four"]);
-    assert_eq!(cluster.same_state().len(), 3);
+    cluster.same_state_on(3);
     cluster.kill_all();
     let said = recover(&mut cluster, behind, &less, &id, REFUSED);
     assert!(said.contains("has changed since the plan was made"), "{said}");

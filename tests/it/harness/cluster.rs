@@ -471,10 +471,17 @@ impl Cluster {
     /// Waits until all running servers have applied the same entries and have the same state.
     #[track_caller]
     pub fn same_state(&self) -> Vec<NodeStatus> {
-        wait_until(Duration::from_secs(20), "the servers have the same state", || {
+        self.same_state_on(1)
+    }
+
+    /// The same, once at least `count` servers answer.
+    #[track_caller]
+    pub fn same_state_on(&self, count: usize) -> Vec<NodeStatus> {
+        let what = format!("at least {count} servers answer, and have the same state");
+        wait_until(Duration::from_secs(20), &what, || {
             let all: Vec<_> = self.status().into_iter().filter(|node| node.reachable).collect();
             let key = |node: &NodeStatus| (node.applied, node.json["hash"].to_string());
-            let same = all.windows(2).all(|two| key(&two[0]) == key(&two[1]));
+            let same = all.len() >= count && all.windows(2).all(|two| key(&two[0]) == key(&two[1]));
             (same && all.iter().all(|node| node.json["hash"].is_string())).then_some(all)
         })
     }

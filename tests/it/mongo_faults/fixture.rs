@@ -137,7 +137,7 @@ impl Servers {
         for node_id in self.cluster.node_ids() {
             self.comes_back(node_id);
         }
-        assert_eq!(self.cluster.same_state().len(), 3, "all three answer");
+        self.cluster.same_state_on(3);
         let sent: Vec<_> =
             sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
         for node_id in self.cluster.node_ids() {
