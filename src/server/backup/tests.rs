@@ -154,13 +154,14 @@ fn rows_of(backup: &[u8]) -> (Checked, Vec<Row>) {
 /// Submits items in groups. Part of each group is applied before the next one.
 async fn submit(node: &Node, items: Vec<bytes::Bytes>) {
     for some in items.chunks(8) {
+        // Not from the node's status, which may be many entries behind.
+        let before = node.read_barrier().await.unwrap();
         for item in some {
             while node.submit(item.clone(), 1).is_err() {
                 tokio::task::yield_now().await;
             }
         }
-        let before = node.status().borrow().applied;
-        node.wait_applied(before + 1, DEADLINE).await;
+        assert!(node.wait_applied(before + 1, DEADLINE).await);
     }
 }
 
