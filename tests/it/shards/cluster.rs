@@ -87,12 +87,14 @@ impl Sharded {
         self.eventually(&["member", "promote", &id]);
     }
 
-    /// Repeats a command while it is refused or there is no leader. Returns its output.
+    /// Repeats a command while it is refused, there is no leader, or it asks for that. Returns its
+    /// output.
     #[track_caller]
     pub fn eventually(&self, words: &[&str]) -> String {
         wait_until(SOON, &format!("{words:?} succeeds"), || {
             let output = self.rustchat(words);
-            (!matches!(output.status.code(), Some(5 | 75))).then(|| ends(&output, 0))
+            let is_early = String::from_utf8_lossy(&output.stdout).contains("just now: try again");
+            (!is_early && !matches!(output.status.code(), Some(5 | 75))).then(|| ends(&output, 0))
         })
     }
 
