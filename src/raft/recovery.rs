@@ -94,10 +94,18 @@ pub(crate) async fn recover(
 }
 
 async fn stored_membership(store: &dyn Store) -> Result<Membership, StoreError> {
-    let LogBounds { purged, last } = store.bounds();
+    let (LogBounds { purged, last }, checkpoint) = (store.bounds(), store.checkpoint());
     let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
-    let entries = store.read(next(purged), next(last)).await?;
-    membership(entries.iter(), &store.checkpoint())
+    let unapplied = next(purged.max(checkpoint.applied).min(last));
+    membership(store.read(unapplied, next(last)).await?.iter(), &checkpoint)
+}
+
+/// The last entry that a stopped node knows to be committed. The stored position lags after a
+/// crash, but every entry in the log of the only voter is committed.
+pub(crate) async fn last_committed(store: &dyn Store) -> Result<Option<LogId>, StoreError> {
+    let last = store.bounds().last;
+    let is_only_voter = stored_membership(store).await?.configs == [[store.identity().raft_id]];
+    Ok(if is_only_voter { last } else { store.committed().min(last) })
 }
 
 /// Whether the node is the only voter, and no other server has joined it.

@@ -245,9 +245,8 @@ fn rows_of(state: &mut State, entry: &Committed) -> Option<Vec<Row>> {
     Some(applied.writes.iter().flat_map(|write| stored::rows(entry.id.index, write)).collect())
 }
 
-/// Applies the whole log: every entry on the disk of a sole voter is committed.
+/// Applies the whole log, since this server is the only voter.
 fn apply_log(store: &Arc<dyn Store>) -> Result<State, StoreError> {
-    wait(store.save_committed(store.bounds().last))?;
     let (_, state) = wait(catch_up(store, false))?;
     Ok(state.read(|r| r.state.clone()))
 }

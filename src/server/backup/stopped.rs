@@ -4,7 +4,7 @@ use super::BackupError;
 use super::source::{BackupOptions, History, Source};
 use crate::clock::now_ms;
 use crate::limits;
-use crate::raft::{Committed, Machine};
+use crate::raft::{Committed, Machine, recovery};
 use crate::server::hub::Hub;
 use crate::server::replica::{Replica, StateReader};
 use crate::store::record::{LogEntry, LogId};
@@ -48,7 +48,7 @@ pub(super) async fn catch_up(
         Replica::load(Arc::clone(store), Hub::default(), String::new()).await?;
     let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
     let mut from = next(replica.checkpoint().applied);
-    let to = next(store.committed().min(store.bounds().last));
+    let to = next(recovery::last_committed(&**store).await?);
     while from < to {
         let until = to.min(from + limits::APPLY_ENTRIES as u64);
         let entries = store.read(from, until).await?;

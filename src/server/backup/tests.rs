@@ -13,9 +13,10 @@ use crate::server::gather::Holder;
 use crate::server::hub::Hub;
 use crate::server::replica::Replica;
 use crate::store::memory::Memory;
-use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::record::{Checkpoint, LogEntry, LogId, Row, Table};
 use crate::store::{Store, StoreError};
 use crate::wire::log::encode_command;
+use crate::wire::raft::{Batch, Membership, Payload};
 use async_trait::async_trait;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -198,6 +199,39 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let stopped = gather(of_stopped(Arc::clone(&store) as _).await.unwrap()).await;
     assert_eq!(rows_of(&stopped).1, rows_of(&backup).1, "the same, running or stopped");
     assert!(rows_of(&stopped).0.head.offline);
+}
+
+/// The store of a node that was killed with five entries in its log, of which it had recorded three
+/// as committed. The second entry sets these voters.
+async fn killed(voters: Vec<Vec<u64>>) -> Arc<dyn Store> {
+    let batch = |command| Payload::Batch(Batch { at_ms: 1, items: vec![command] }.encode());
+    let founding = Command::InitCluster { cluster: scripts::CLUSTER, name: "west".into() };
+    let payloads = [
+        Payload::Blank,
+        Payload::Membership(Membership { configs: voters, members: Vec::new() }),
+        batch(encode_command(&founding)),
+    ];
+    let payloads = payloads.into_iter().chain(commands(0).into_iter().take(2).map(batch));
+    let id = |index| LogId { term: 1, index };
+    let entries = (0..).zip(payloads).map(|(at, it)| LogEntry { id: id(at), payload: it.encode() });
+    let store = Arc::new(Memory::new(1));
+    store.append(entries.collect(), Box::new(Result::unwrap)).await.unwrap();
+    store.save_committed(Some(id(2))).await.unwrap();
+    store
+}
+
+#[tokio::test]
+async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_voter() {
+    let cases = [
+        (vec![vec![1]], 4),
+        (vec![vec![2]], 2),
+        (vec![vec![1, 2, 3]], 2),
+        (vec![vec![1], vec![1, 2]], 2),
+    ];
+    for (voters, applied) in cases {
+        let backup = gather(of_stopped(killed(voters.clone()).await).await.unwrap()).await;
+        assert_eq!(rows_of(&backup).0.head.applied.index, applied, "{voters:?}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
