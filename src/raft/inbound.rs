@@ -90,7 +90,7 @@ impl Inbound {
         raft.ok().flatten().ok_or(NoReply::NotReady)
     }
 
-    async fn append(&self, from: u32, payload: Bytes) -> Reply {
+    async fn append(&self, payload: Bytes) -> Reply {
         let append = Append::decode(payload)?;
         if self.ctx.own_room() == DiskRoom::Spent
             && bytes(&append.entries) > conditions::FULL_DISK_BYTES
@@ -98,14 +98,12 @@ impl Inbound {
             return Err(NoReply::NotReady);
         }
         let raft = self.raft().await?;
-        let commit = append.commit;
-        let last = append.entries.last().map(|e| e.id).or(append.prev);
         let answer = raft
             .append_entries(AppendEntriesRequest {
                 vote: type_config::vote(append.vote),
                 prev_log_id: append.prev.map(type_config::log_id),
                 entries: append.entries.into_iter().map(type_config::entry).collect(),
-                leader_commit: commit.map(type_config::log_id),
+                leader_commit: append.commit.map(type_config::log_id),
             })
             .await
             .map_err(|_| NoReply::Stopped)?;
@@ -119,11 +117,6 @@ impl Inbound {
         };
         if !matches!(answer, AppendAnswer::HigherVote(_)) {
             self.ctx.note_leader_heard();
-        }
-        // Only committed entries are recorded as acknowledged, because uncommitted ones may still
-        // be truncated.
-        if let (AppendAnswer::Success, Some(last), Some(commit)) = (&answer, last, commit) {
-            self.ctx.store.note_acknowledged(from, last.index.min(commit.index));
         }
         Ok(answer.encode())
     }
@@ -242,7 +235,7 @@ impl Inbound {
 
     async fn dispatch(&self, from: u32, kind: MessageKind, payload: Bytes) -> Reply {
         match kind {
-            MessageKind::Append | MessageKind::Heartbeat => self.append(from, payload).await,
+            MessageKind::Append | MessageKind::Heartbeat => self.append(payload).await,
             MessageKind::Vote | MessageKind::PreVote => self.vote(from, kind, payload).await,
             MessageKind::TransferLeader => self.transfer(from, payload).await,
             MessageKind::ReadIndex => {

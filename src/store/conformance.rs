@@ -162,7 +162,6 @@ over_every_store![
     a_snapshot_replaces_history,
     an_unfinished_snapshot_leaves_nothing,
     the_identity_is_kept,
-    acknowledgements_are_kept,
 ];
 
 fn id(term: u64, index: u64) -> LogId {
@@ -510,13 +509,4 @@ async fn the_identity_is_kept(place: &StoreKind) {
     identity.raft_id = 2001;
     store.save_identity(identity).await.unwrap();
     assert_eq!(place.reopen(store).await.identity(), identity);
-}
-
-async fn acknowledgements_are_kept(place: &StoreKind) {
-    let store = place.open().await;
-    store.note_acknowledged(2, 70);
-    store.note_acknowledged(2, 60);
-    store.note_acknowledged(3, 1);
-    let store = place.reopen(store).await;
-    assert_eq!([1, 2, 3].map(|node_id| store.acknowledged(node_id)), [None, Some(70), Some(1)]);
 }

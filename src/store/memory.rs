@@ -47,7 +47,6 @@ struct Inner {
     data: Data,
     /// The imported history of a snapshot, and whether it replaces the existing one.
     import: Option<(Data, bool)>,
-    acknowledged: BTreeMap<u32, u64>,
     log_bytes: u64,
     syncs: u64,
     /// Callbacks waiting for a held sync; the flag says whether the sync will succeed.
@@ -77,7 +76,6 @@ impl Memory {
             checkpoint: Checkpoint::default(),
             data: Data::default(),
             import: None,
-            acknowledged: BTreeMap::new(),
             log_bytes: 0,
             syncs: 0,
             waiting: VecDeque::new(),
@@ -513,16 +511,6 @@ impl Store for Memory {
 
     fn syncs(&self) -> u64 {
         self.lock().syncs
-    }
-
-    fn note_acknowledged(&self, node_id: u32, index: u64) {
-        let mut inner = self.lock();
-        let known = inner.acknowledged.entry(node_id).or_default();
-        *known = index.max(*known);
-    }
-
-    fn acknowledged(&self, node_id: u32) -> Option<u64> {
-        self.lock().acknowledged.get(&node_id).copied()
     }
 
     async fn failed(&self) -> StoreError {

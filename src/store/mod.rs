@@ -267,13 +267,6 @@ pub trait Store: Send + Sync + 'static {
     /// Number of log syncs since the start.
     fn syncs(&self) -> u64;
 
-    /// Records that this node acknowledged `index` to the peer with node ID `node_id`, or the peer
-    /// to this node.
-    fn note_acknowledged(&self, node_id: u32, index: u64);
-
-    /// The highest index recorded for `node_id`. After a restart it may be a lower one.
-    fn acknowledged(&self, node_id: u32) -> Option<u64>;
-
     /// Resolves when the store itself detects a fatal error (another process took over the data,
     /// the database does not answer). Never resolves for stores that only fail when called.
     async fn failed(&self) -> StoreError {

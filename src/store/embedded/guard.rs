@@ -86,20 +86,6 @@ impl Guard {
         });
     }
 
-    /// See [`crate::store::Store::note_acknowledged`].
-    pub(super) fn note_acknowledged(&self, node_id: u32, index: u64) {
-        self.shared.change(|now| {
-            let known = now.promises.acknowledged.entry(node_id).or_default();
-            now.dirty |= *known < index;
-            *known = index.max(*known);
-        });
-    }
-
-    /// See [`crate::store::Store::acknowledged`].
-    pub(super) fn acknowledged(&self, node_id: u32) -> Option<u64> {
-        self.shared.lock().promises.acknowledged.get(&node_id).copied()
-    }
-
     /// Durably records the vote, which is already in the log. Blocks for a sync.
     pub(super) fn save_vote(&self, vote: Vote) -> Result<(), StoreError> {
         self.shared.lock().promises.vote = Some(vote);

@@ -4,7 +4,6 @@
 use crate::chat::ids::ClusterId;
 use crate::store::Identity;
 use crate::store::record::{LogId, Vote};
-use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -13,8 +12,6 @@ use std::path::Path;
 /// Size of a slot in bytes: one page, so that writing a slot never touches the other.
 const SLOT: usize = 4096;
 const MAGIC: &[u8; 8] = b"rcguard1";
-/// Maximum number of node IDs with a recorded acknowledgement; more than a cluster has.
-const MAX_NODES: usize = 64;
 
 /// What the log must hold at least.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,8 +29,6 @@ pub(super) struct LogPromises {
     pub(super) purged: Option<LogId>,
     /// The last entry known to be on disk.
     pub(super) last: Option<LogId>,
-    /// The highest index acknowledged to or by each node ID.
-    pub(super) acknowledged: BTreeMap<u32, u64>,
 }
 
 impl LogPromises {
@@ -67,16 +62,10 @@ impl LogPromises {
                 out.extend(id.index.to_be_bytes());
             });
         }
-        let node_ids = self.acknowledged.len().min(MAX_NODES);
-        out.extend((node_ids as u64).to_be_bytes());
-        for (node_id, index) in self.acknowledged.iter().take(MAX_NODES) {
-            out.extend(u64::from(*node_id).to_be_bytes());
-            out.extend(index.to_be_bytes());
-        }
     }
 
     fn decode(input: &mut &[u8]) -> Option<Self> {
-        let mut promises = Self {
+        Some(Self {
             cluster: read_option(input, |input| take(input).map(ClusterId))?,
             generation: number(input)?,
             incarnation: take(input)?,
@@ -87,13 +76,7 @@ impl LogPromises {
             start: read_option(input, number)?,
             purged: read_option(input, log_id)?,
             last: read_option(input, log_id)?,
-            acknowledged: BTreeMap::new(),
-        };
-        for _ in 0..number(input)? {
-            let (node_id, index) = (u32::try_from(number(input)?).ok()?, number(input)?);
-            promises.acknowledged.insert(node_id, index);
-        }
-        Some(promises)
+        })
     }
 }
 
@@ -165,6 +148,7 @@ impl SlotFile {
         slot.extend(MAGIC);
         slot.extend(self.sequence.to_be_bytes());
         promises.encode(&mut slot);
+        // 0.1.0 has a list here, which it never uses. It reads the zeros as an empty one.
         slot.resize(SLOT - 4, 0);
         slot.extend(crc32fast::hash(&slot).to_be_bytes());
         self.file.write_all_at(&slot, (self.sequence % 2) * SLOT as u64)?;
@@ -200,7 +184,6 @@ mod tests {
             start: Some(5),
             purged: (n > 3).then_some(LogId { term: 1, index: 4 }),
             last: Some(LogId { term: n, index: 10 + n }),
-            acknowledged: [(1, n), (3, n + 1)].into(),
         }
     }
 
@@ -245,8 +228,7 @@ mod tests {
                 drop(read_slot(&bytes));
             });
             assert!(held <= 8 * (bytes.len() as u64 + 512), "{held} bytes for {}", bytes.len());
-            if let Some(promises) = read.filter(|promises| promises.acknowledged.len() <= MAX_NODES)
-            {
+            if let Some(promises) = read {
                 let mut again = Vec::new();
                 promises.encode(&mut again);
                 assert_eq!(LogPromises::decode(&mut &again[..]), Some(promises));

@@ -394,14 +394,6 @@ impl Store for Embedded {
         self.inner.log.syncs()
     }
 
-    fn note_acknowledged(&self, node_id: u32, index: u64) {
-        self.inner.log.guard().note_acknowledged(node_id, index);
-    }
-
-    fn acknowledged(&self, node_id: u32) -> Option<u64> {
-        self.inner.log.guard().acknowledged(node_id)
-    }
-
     fn disk(&self) -> Option<(Disk, DiskRoom)> {
         let gauge = &self.inner.gauge;
         Some((gauge.disk(), gauge.room())).filter(|(disk, _)| disk.total > 0)

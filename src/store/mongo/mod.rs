@@ -67,7 +67,6 @@ use lease::{BootTime, FatalError, Lease};
 use log::Log;
 use mongodb::bson::{Document, doc};
 use state::StateWriter;
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -80,17 +79,11 @@ pub(crate) struct Mongo {
     received: Received,
     upkeep: Upkeep,
     identity: Mutex<Identity>,
-    hints: Arc<Mutex<Hints>>,
+    /// Written with the next renewal of the lease.
+    committed: Arc<Mutex<Option<LogId>>>,
     renewal: Mutex<Option<JoinHandle<()>>>,
     closed: CancellationToken,
     tasks: TaskTracker,
-}
-
-/// Values written with the next lease renewal: useful, but nothing depends on them.
-#[derive(Debug, Default)]
-struct Hints {
-    committed: Option<LogId>,
-    acknowledged: BTreeMap<u32, u64>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -141,14 +134,14 @@ async fn open_with(db: Db, place: &DatabaseLocation) -> Result<Mongo, StoreError
 impl Mongo {
     /// Starts the store that the node's document describes, claimed at time `asked`.
     async fn start(db: Arc<Db>, node: &Document, asked: BootTime) -> Result<Self, StoreError> {
-        let epoch =
-            fields::FieldReader { collection: fields::NODE, document: node }.number("epoch")?;
+        let read = fields::FieldReader { collection: fields::NODE, document: node };
+        let epoch = read.number("epoch")?;
         let (fatal, lease) = (FatalError::new(), Arc::new(Lease::new(epoch, asked)));
-        let hints = Arc::new(Mutex::new(read_hints(node)?));
+        let committed = Arc::new(Mutex::new(read.log_id("committed")?));
         let (closed, tasks) = (CancellationToken::new(), TaskTracker::new());
         // The lease must be renewed from here on, however long the rest takes.
-        let shared_hints = Arc::clone(&hints);
-        let hint = move || hint_fields(&lock(&shared_hints));
+        let shared = Arc::clone(&committed);
+        let hint = move || hints(&shared);
         let renewal = lease::renew_loop(
             Arc::clone(&db),
             Arc::clone(&lease),
@@ -166,7 +159,7 @@ impl Mongo {
         // Other nodes may have committed entries that had not reached this log when its process
         // ended.
         let last = log.bounds().last;
-        lock(&hints).committed.take_if(|committed| Some(*committed) > last);
+        lock(&committed).take_if(|committed| Some(*committed) > last);
         let flush = resume(db, lease, fatal).await?;
         tasks.spawn(writer.run());
         tasks.spawn(Arc::clone(&flush).run(closed.clone(), log.durable()));
@@ -178,7 +171,7 @@ impl Mongo {
             received: Received::default(),
             upkeep: Upkeep::default(),
             identity: Mutex::new(owner::identity(node)?),
-            hints,
+            committed,
             renewal,
             closed,
             tasks,
@@ -266,26 +259,9 @@ async fn resume(
     Ok(Arc::new(flush))
 }
 
-fn read_hints(node: &Document) -> Result<Hints, StoreError> {
-    let read = fields::FieldReader { collection: fields::NODE, document: node };
-    let mut hints = Hints { committed: read.log_id("committed")?, ..Hints::default() };
-    let acknowledged = node.get_document("acknowledged").map_err(|_| read.bad("acknowledged"))?;
-    for node_id in acknowledged.keys() {
-        let number = node_id.parse().map_err(|_| read.bad("acknowledged"))?;
-        let index =
-            fields::number(acknowledged, node_id).ok_or_else(|| read.bad("acknowledged"))?;
-        hints.acknowledged.insert(number, index);
-    }
-    Ok(hints)
-}
-
-fn hint_fields(hints: &Hints) -> Document {
-    let acknowledged = hints.acknowledged.iter();
-    let acknowledged = acknowledged.map(|(node_id, index)| (node_id.to_string(), int(*index)));
-    doc! {
-        "committed": log_id(hints.committed),
-        "acknowledged": acknowledged.collect::<Document>(),
-    }
+/// The fields that are written with each renewal of the lease.
+fn hints(committed: &Mutex<Option<LogId>>) -> Document {
+    doc! { "committed": log_id(*lock(committed)) }
 }
 
 #[async_trait]
@@ -338,12 +314,12 @@ impl Store for Mongo {
     }
 
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError> {
-        lock(&self.hints).committed = id;
+        *lock(&self.committed) = id;
         Ok(())
     }
 
     fn committed(&self) -> Option<LogId> {
-        lock(&self.hints).committed
+        *lock(&self.committed)
     }
 
     fn checkpoint(&self) -> Checkpoint {
@@ -561,16 +537,6 @@ impl Store for Mongo {
         self.log.syncs()
     }
 
-    fn note_acknowledged(&self, node_id: u32, index: u64) {
-        let mut hints = lock(&self.hints);
-        let known = hints.acknowledged.entry(node_id).or_default();
-        *known = index.max(*known);
-    }
-
-    fn acknowledged(&self, node_id: u32) -> Option<u64> {
-        lock(&self.hints).acknowledged.get(&node_id).copied()
-    }
-
     async fn failed(&self) -> StoreError {
         self.flush.fatal.wait().await
     }
@@ -592,7 +558,7 @@ impl Store for Mongo {
             // Renewals are not ordered with other writes, and the write below must be the last one.
             drop(renewal.await);
         }
-        let mut fields = hint_fields(&lock(&self.hints));
+        let mut fields = hints(&self.committed);
         fields.extend(doc! { "released": true, "beat": int(lease::LAST_RENEWAL) });
         let released = match flushed {
             Ok(()) => self.log.save_fields(fields).await,

@@ -208,6 +208,7 @@ fn fresh(node_id: u32, epoch: u64, me: &Holder) -> Document {
     let mut document = doc! {
         "_id": ID, "format": int(FORMAT), "epoch": int(epoch), "beat": int(0), "released": false,
         "held_by": me.document(), "vote": null, "last": null, "purged": null, "committed": null,
+        // Unused, but 0.1.0 requires it.
         "acknowledged": {},
     };
     document.extend(identity_fields(&identity));
