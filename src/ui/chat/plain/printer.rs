@@ -206,7 +206,9 @@ impl Printer {
         let written = if number == search.number { written } else { 0 };
         for hit in search.hits.iter().skip(written) {
             let (place, author) = hit.origin(model);
-            let time = model.local(hit.at_ms).strftime("%-d %b %Y %H:%M").to_string();
+            let at = model.local(hit.at_ms);
+            let (day, time) = (at.strftime("%-d %b %Y"), model.settings.clock.text(&at));
+            let time = format!("{day} {}", time.trim_start());
             let place = place.map_or_else(String::new, |place| format!("{place}/"));
             let begin = format!("{time}, {author}, /go {place}{}: ", hit.seq);
             out.extend(text_lines(&begin, &hit.text));

@@ -5,6 +5,7 @@ use crate::client::SearchPart;
 use crate::client::export::ExportRequest;
 use crate::report::transcript::Format;
 use crate::ui::chat::search::{SearchEffect, SearchMsg};
+use crate::ui::chat::settings::Clock;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -32,6 +33,15 @@ fn right(b: &Bench) -> Vec<String> {
     let screen = b.screen();
     let rows = screen.lines().map(|row| row.split_once('│').map_or(row, |(_, right)| right));
     rows.map(str::to_owned).collect()
+}
+
+#[test]
+fn results_have_the_chosen_time_format() {
+    let mut b = Bench::new(80, 24, 0);
+    b.model.settings.clock = Clock::new("12h").unwrap();
+    b.keys("ctrl+s disk enter");
+    found(&mut b, vec![run(1, BOB, 5, &["Disk?"])]);
+    assert_eq!(right(&b)[1], "> 02:02 PM bob: Disk?");
 }
 
 #[test]

@@ -6,12 +6,11 @@ use crate::chat::text::printable;
 use crate::ui::chat::search::{Hit, Progress, rows};
 use crate::ui::theme::Role;
 use crate::ui::{cells, paint};
-use jiff::Timestamp;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// Cells before the conversation and the author, for the selection marker and the time.
-const BEFORE: u16 = 10;
+/// Cells of the widest date, such as `2026-12`.
+const DATE: usize = 7;
 /// Hints on the query syntax, shown while there are no results.
 const HINTS: [&str; 5] = [
     "Type words, or parts of words, and press Enter.",
@@ -62,12 +61,13 @@ impl Painter<'_> {
             paint::fill(buf, row, style(Role::Selected));
             paint::put(buf, row, (row.x, row.y), ">", style(Role::Selected));
         }
-        paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
+        let end = paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
+        let width = DATE.max(self.model.settings.clock.width());
+        let mut x = u16::try_from(width).map_or(end, |width| row.x + 2 + width) + 1;
         let most = usize::from(row.width / 4);
         let (place, author) = hit.origin(self.model);
         // Omit the conversation's name if it is the author's, as in most direct conversations.
         let place = place.filter(|place| *place != author);
-        let mut x = row.x + BEFORE;
         if let Some(place) = place {
             x = paint::put(buf, row, (x, row.y), &cells::clip(&place, most), style(Role::Dim)) + 1;
         }
@@ -82,19 +82,11 @@ impl Painter<'_> {
 
     /// The time for a message from today, the day for one from this year, else year and month.
     fn day(&self, at_ms: u64) -> String {
-        let local = |ms: u64| {
-            let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-            at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.model.zone.clone())
-        };
-        let (at, now) = (local(at_ms), local(self.model.now_ms));
-        let format = if at.date() == now.date() {
-            "%H:%M"
-        } else if at.year() == now.year() {
-            "%-d %b"
-        } else {
-            "%Y-%m"
-        };
-        at.strftime(format).to_string()
+        let (at, now) = (self.model.local(at_ms), self.model.local(self.model.now_ms));
+        if at.date() == now.date() {
+            return self.model.settings.clock.text(&at).trim_start().to_owned();
+        }
+        at.strftime(if at.year() == now.year() { "%-d %b" } else { "%Y-%m" }).to_string()
     }
 
     fn progress(&self) -> String {
