@@ -200,7 +200,8 @@ async fn finished(
     match reading {
         None => std::future::pending().await,
         Some(task) => task.await.unwrap_or_else(|why| {
-            Err(vec![ConfigError::NodeId(format!("the configuration could not be read: {why}"))])
+            let file = "the configuration".to_owned();
+            Err(vec![ConfigError::File { file, text: format!("cannot be read: {why}") }])
         }),
     }
 }

@@ -1,4 +1,4 @@
-//! Who else is online and who is writing, as the server reports it, and what the user shares.
+//! Tracks the presence of other users as the server reports it, and sends the user's own.
 
 use super::session::{Output, Phase, Session};
 use crate::chat::ids::{ConversationId, UserId};

@@ -28,8 +28,8 @@ pub enum LinkConnectionError {
     /// The other cluster did not answer in time: connect again.
     #[error("it did not answer in time")]
     Timeout,
-    /// The answer violates the protocol.
-    #[error("its answer is invalid: {0}")]
+    /// The two clusters do not understand each other. The text is a whole reason.
+    #[error("{0}")]
     Protocol(String),
     /// The other server is not serving now, for this reason: try again later.
     #[error("it is temporarily unavailable: {0}")]
@@ -129,12 +129,14 @@ pub(crate) async fn probe_address(
         ServerMsg::Welcome(welcome) => {
             Ok(LinkConnection { conn, welcome, features: 0, round_trip: begin.elapsed() })
         }
-        ServerMsg::Refused { text, .. } => Err(LinkConnectionError::Protocol(text)),
+        ServerMsg::Refused { text, .. } => {
+            Err(LinkConnectionError::Protocol(format!("it refuses: {text}")))
+        }
         ServerMsg::GoAway { text, .. } => Err(LinkConnectionError::Unavailable(text)),
         ServerMsg::Busy { .. } => {
             Err(LinkConnectionError::Unavailable("the server is busy".to_owned()))
         }
-        _ => Err(LinkConnectionError::Protocol("unexpected reply to the hello".to_owned())),
+        _ => Err(LinkConnectionError::Protocol("its reply to the hello is unexpected".to_owned())),
     }
 }
 
@@ -172,7 +174,9 @@ impl LinkConnection {
             self.conn.writer.flush_all().await?;
             let payload = self.conn.reader.next().await?;
             let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
-            decode_answer(payload).map_err(|error| LinkConnectionError::Protocol(error.to_string()))
+            decode_answer(payload).map_err(|error| {
+                LinkConnectionError::Protocol(format!("its answer is invalid: {error}"))
+            })
         };
         let answer =
             timeout(time_limit, answer).await.map_err(|_| LinkConnectionError::Timeout)??;
@@ -192,7 +196,7 @@ impl LinkConnection {
 pub(crate) fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
     match answer {
         LinkAnswer::Refused(refused) => LinkConnectionError::Refused(refused.clone()),
-        _ => LinkConnectionError::Protocol("it does not match the request".to_owned()),
+        _ => LinkConnectionError::Protocol("its answer does not match the request".to_owned()),
     }
 }
 

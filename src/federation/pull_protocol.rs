@@ -1,5 +1,5 @@
-//! What the leader does with the answers of another cluster, without I/O: it requests exports after
-//! the last imported position, proposes those that follow it, and reports protocol errors.
+//! The leader's side of a pull from another cluster, without I/O: it requests exports after the
+//! last imported position, proposes those that follow it, and reports protocol errors.
 
 use crate::chat::command::{Command, Import};
 use crate::chat::link::{Link, Stop};
@@ -72,7 +72,7 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
             LinkReason::NotTrusted => PullStep::Wait(limits::LINK_RETRY_MAX, refused.text),
             _ => PullStep::Protocol(format!("it refuses: {}", refused.text)),
         },
-        _ => PullStep::Protocol("it does not match the request".to_owned()),
+        _ => PullStep::Protocol("its answer does not match the request".to_owned()),
     }
 }
 

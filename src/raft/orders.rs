@@ -324,9 +324,11 @@ impl MembershipView {
             return Err(format!("server {node_id} is already a voter"));
         }
         if !self.live.contains(&id) {
+            let host = self.members.get(&id).map_or("", |member| &member.host);
             return Err(format!(
-                "server {node_id} is not connected, so it cannot become a voter yet; \
-                 start it with --rejoin"
+                "server {node_id} is not connected at {host}, so it cannot become a voter yet; \
+                 start it with --rejoin, or if it has moved, run \
+                 `rustchat member address {node_id} HOST`"
             ));
         }
         match self.matched.get(&id) {
@@ -423,7 +425,11 @@ mod tests {
 
     #[test]
     fn a_learner_is_promoted_only_if_connected_and_caught_up() {
-        assert!(view(&[1, 2, 3]).may_promote(4).unwrap_err().contains("not connected"));
+        let down = view(&[1, 2, 3]).may_promote(4).unwrap_err();
+        assert!(
+            down.contains("not connected at h4") && down.contains("member address 4"),
+            "{down}"
+        );
         assert!(view(&[1, 2, 3, 4]).may_promote(4).unwrap_err().contains("lacks 500 entries"));
         assert!(view(&[1, 2, 3, 4]).may_promote(3).unwrap_err().contains("already"));
         assert!(view(&[1, 2, 3, 4]).may_promote(5).unwrap_err().contains("add it first"));

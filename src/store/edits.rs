@@ -9,9 +9,9 @@ use crate::wire::probe::Probe;
 use crate::wire::stored;
 use std::collections::BTreeSet;
 
-/// Where an edit or a deletion is in the history. For a message that was written for a room of
-/// another cluster: where it is in the exports. Then `conversation` represents that cluster, and
-/// `seq` is the export's position.
+/// The position of an edit or a deletion in the history. One that was written for a room of another
+/// cluster is in the exports: then `conversation` represents that cluster, and `seq` is the export's
+/// position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EditPlace {
     /// The message that is edited, deleted, or written for that room.

@@ -1,4 +1,4 @@
-//! What users write and see while no server answers. No message is lost or duplicated afterwards.
+//! Users write and read while no server answers. No message is lost or duplicated afterwards.
 //! Uses the client library with real servers.
 
 use crate::harness::{Cluster, Person, inside};

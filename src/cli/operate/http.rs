@@ -20,7 +20,7 @@ pub(super) const DNS_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for the answer; longer than any admin command takes.
 pub(super) const ANSWER: Duration = Duration::from_secs(60);
 
-/// Where a server accepts admin commands, as `host:port`.
+/// A server's address for admin commands, as `host:port`.
 #[derive(Clone)]
 pub(in crate::cli) enum Endpoint {
     /// The server's admin port.

@@ -1,4 +1,4 @@
-//! What the remaining servers hold of a sharded history, and how to merge it.
+//! Reports which parts of a sharded history the remaining servers hold, and how to merge them.
 
 use super::plan::Plan;
 use crate::chat::command::Command;
