@@ -1,6 +1,6 @@
 //! MongoDB servers for the tests: the one in `MONGODB_URI`, or a `mongod` that is started here.
 
-use super::signal::signal;
+use super::signal::{alive, signal};
 use super::subnet::Subnet;
 use super::wait::wait_until;
 use std::fs::read_to_string;
@@ -239,10 +239,4 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
          a server that runs. {}:\n{said}",
         log.display()
     ))
-}
-
-/// Whether a process exists and has not ended.
-fn alive(pid: u32) -> bool {
-    let stat = read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit(") ").next().is_some_and(|rest| !rest.is_empty() && !rest.starts_with(['Z', 'X']))
 }

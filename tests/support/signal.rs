@@ -11,14 +11,20 @@ pub fn signal(pid: u32, name: &str) {
     let status = Command::new("sh").arg("-c").arg(format!("kill -{name} {pid}")).status();
     assert!(status.is_ok_and(|status| status.success()), "kill -{name} {pid}");
     if name == "STOP" {
-        wait_until(Duration::from_secs(10), "the process stops", || (!runs(pid)).then_some(()));
+        let runs = || thread_states(pid).any(|state| matches!(state, 'R' | 'S'));
+        wait_until(Duration::from_secs(10), "the process stops", || (!runs()).then_some(()));
     }
 }
 
-/// Whether a thread of the process is running or may wake up.
-fn runs(pid: u32) -> bool {
-    read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().any(|thread| {
-        let stat = read_to_string(thread.path().join("stat")).unwrap_or_default();
-        stat.rsplit(") ").next().is_some_and(|state| state.starts_with(['R', 'S']))
+/// Whether a process exists and has not ended.
+pub fn alive(pid: u32) -> bool {
+    thread_states(pid).any(|state| !matches!(state, 'Z' | 'X'))
+}
+
+/// The state of each thread of a process: `R` for running, `S` for sleeping, `Z` for ended, …
+fn thread_states(pid: u32) -> impl Iterator<Item = char> {
+    read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().filter_map(|thread| {
+        let stat = read_to_string(thread.path().join("stat")).ok()?;
+        stat.rsplit_once(") ")?.1.chars().next()
     })
 }
