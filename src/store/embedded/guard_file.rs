@@ -225,7 +225,7 @@ mod tests {
             let mut read = None;
             let held = fuzz::most_held(|| {
                 read = number(&mut &bytes[..]).and_then(|_| LogPromises::decode(&mut &bytes[8..]));
-                drop(read_slot(&bytes));
+                std::hint::black_box(read_slot(&bytes));
             });
             assert!(held <= 8 * (bytes.len() as u64 + 512), "{held} bytes for {}", bytes.len());
             if let Some(promises) = read {
