@@ -34,6 +34,14 @@ fn the_documents_say_what_was_sent_through_the_chat() {
             let all = documents.find("conversations", doc! { "last_seq": 5_i64 });
             (all.len() == 1).then_some(())
         });
+        // One flush writes these collections at the same time as the conversation.
+        wait_until(SOON, "the other documents are written, too", || {
+            let has = |collection, filter| !documents.find(collection, filter).is_empty();
+            let people = ["alice", "bob"].into_iter().all(|name| {
+                has("users", doc! { "name": name }) && has("devices", doc! { "user_name": name })
+            });
+            (people && has("sends", doc! {}) && has("cluster", doc! {})).then_some(())
+        });
         let all = documents.find("messages", doc! {});
         assert_eq!(all.len(), sent.len(), "server {node_id}: {all:?}");
         for said in &sent {

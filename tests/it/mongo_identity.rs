@@ -21,8 +21,9 @@ fn names(dir: &Path) -> Vec<String> {
 }
 
 fn node(cluster: &Cluster, node_id: u32) -> NodeStatus {
-    let found = cluster.status().into_iter().find(|node| node.node_id == node_id && node.reachable);
-    found.unwrap_or_else(|| panic!("server {node_id} does not answer"))
+    wait_until(SOON, &format!("server {node_id} answers"), || {
+        cluster.status().into_iter().find(|node| node.node_id == node_id && node.reachable)
+    })
 }
 
 /// Files on a server's machine that this test has not put there, without the audit trail.
@@ -49,6 +50,14 @@ fn who(documents: &Documents) -> Document {
     keep.iter().map(|field| ((*field).to_owned(), node.get(field).unwrap().clone())).collect()
 }
 
+/// The identity of a running server, once it has the cluster's ID. That is stored a moment after
+/// the server has applied it.
+fn founded(documents: &Documents) -> Document {
+    wait_until(SOON, "the cluster's ID is stored", || {
+        Some(who(documents)).filter(|identity| identity.get_str("cluster").is_ok())
+    })
+}
+
 /// Every server moves to an empty machine, once after a clean stop and once after SIGKILL. It only
 /// knows the URL and `nodes.conf`.
 #[test]
@@ -59,11 +68,11 @@ fn a_server_resumes_on_an_empty_machine() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     let mut sent = alice.send("bob", &["one", "two"]);
-    cluster.same_state();
+    cluster.same_state_on(3);
     let all = cluster.node_ids();
     for (end, machine) in [("TERM", "second"), ("KILL", "third")] {
         let before: Vec<_> =
-            all.iter().map(|node_id| who(&Documents::of(cluster.node(*node_id)))).collect();
+            all.iter().map(|node_id| founded(&Documents::of(cluster.node(*node_id)))).collect();
         for node_id in &all {
             cluster.signal(*node_id, end);
             let ended = cluster.node(*node_id).ended(DETECTION);
@@ -74,9 +83,9 @@ fn a_server_resumes_on_an_empty_machine() {
         cluster.start_all();
         assert!(cluster.leader().term >= leader.term, "no term is forgotten");
         for (node_id, before) in all.iter().zip(before) {
-            assert_eq!(who(&Documents::of(cluster.node(*node_id))), before);
             let raft_id = before.get_i64("raft_id").unwrap().to_string();
             assert_eq!(node(&cluster, *node_id).json["raft_id"], raft_id.as_str());
+            assert_eq!(who(&Documents::of(cluster.node(*node_id))), before);
         }
         sent.extend(alice.send("bob", &[&format!("from the {machine} machine")]));
     }
@@ -106,12 +115,12 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
     let mut sent = Vec::new();
     for (what, lose) in losses {
         sent.extend(alice.send("bob", &["before", what]));
-        cluster.same_state();
+        cluster.same_state_on(3);
+        let documents = Documents::of(cluster.node(1));
+        let old = founded(&documents);
         cluster.signal(1, "TERM");
         assert!(cluster.node(1).ended(DETECTION).success(), "{what}: an orderly end");
         cluster.leader();
-        let documents = Documents::of(cluster.node(1));
-        let old = who(&documents);
         lose(&documents);
         let votes = cluster.paths().votes_of(1);
         cluster.up(1);

@@ -187,8 +187,7 @@ fn a_scripted_server_provokes_the_drivers_errors() {
     block_on(async {
         let error = async |script, person: &str| {
             let server = ScriptedServer::start(script);
-            let options = "serverSelectionTimeoutMS=1000";
-            let uri = format!("mongodb://{person}{}/?{options}", server.address());
+            let uri = format!("mongodb://{person}{}/", server.address());
             let client = Client::with_uri_str(uri).await.unwrap();
             insert(&client.database("any"), "a").await.unwrap_err()
         };

@@ -71,6 +71,8 @@ impl Servers {
             setup = setup.store(node_id, &through_proxy(uri, way.address()));
         }
         let cluster = setup.start(3);
+        // A server that has not opened its database yet would exit at a fault, instead of waiting.
+        cluster.same_state_on(3);
         cluster.leader();
         Self { cluster, ways, databases }
     }
@@ -97,9 +99,11 @@ impl Servers {
             .unwrap_or_default()
     }
 
-    /// Why the server has given up its database; `None` if it has not.
+    /// Why the server has given up its database; `None` if it has not. Waits for its answer.
     pub fn given_up(&self, node_id: u32) -> Option<String> {
-        let json = self.of(node_id);
+        let json = wait_until(GIVES_UP, &format!("{node_id} answers"), || {
+            Some(self.of(node_id)).filter(|json| json["reachable"] == true)
+        });
         let reasons = json["reasons"].as_array().cloned().unwrap_or_default();
         let gone = json["ready"] == false && reasons.iter().any(|r| *r == "storage_unavailable");
         gone.then(|| json["why"].as_str().unwrap_or_default().to_owned())

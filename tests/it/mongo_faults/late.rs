@@ -43,8 +43,11 @@ fn delayed_database_writes_are_invisible_to_users() {
         sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
     for uri in &databases {
         let found = wait_until(SOON, "every database has all messages", || {
-            let found = messages(uri, "bob");
-            (found.len() >= sent.len()).then_some(found)
+            let mut found = messages(uri, "bob");
+            // While messages are marked as read, the query may return one twice.
+            let count = found.len();
+            found.dedup();
+            (found.len() == count && count >= sent.len()).then_some(found)
         });
         assert_eq!(found, sent);
     }

@@ -8,7 +8,7 @@ use crate::store::samples::{Sample, append, entry, take, texts};
 use crate::store::{Store, StoreError, mongo};
 use bytes::Bytes;
 use mongodb::bson::Document;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 const SEEDS: u64 = 8;
 
@@ -84,8 +84,11 @@ async fn disturbed(scenario: &Scenario, seed: u64) {
         store = database.open_patiently().await;
     }
     line.calm();
+    let line = Arc::new(line);
     for order in 0..3 {
-        line.again(order * seed);
+        // The other seeds run in the same task. While it is blocked, their requests time out.
+        let line = Arc::clone(&line);
+        tokio::task::spawn_blocking(move || line.again(order * seed)).await.unwrap();
         store.close().await.unwrap();
         store = database.open_patiently().await;
         scenario.check_end(&store, seed).await;
