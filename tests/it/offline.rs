@@ -136,15 +136,17 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     alice.register();
     bob.register();
     let leader = cluster.leader().node_id;
-    let others: Vec<u32> =
+    let mut others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     run(async {
         let (client, mut events) = start(&cluster, &alice, &StartOptions::new());
-        until(&mut events, "a connection", |event| match event {
-            ClientEvent::Connection(Connection::Ready { .. }) => Some(()),
+        let own = until(&mut events, "a connection", |event| match event {
+            ClientEvent::Connection(Connection::Ready { seat, .. }) => Some(seat),
             _ => None,
         })
         .await;
+        // The client's server dies last, or the client could log in again in between.
+        others.sort_by_key(|node_id| *node_id == own);
         cluster.kill(others[0]);
         cluster.kill(others[1]);
         until(&mut events, "the loss of the majority", |event| match event {

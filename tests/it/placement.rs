@@ -51,14 +51,18 @@ fn place(cluster: &Cluster, leader: u32, count: u8) -> BTreeMap<u32, u32> {
 /// The server that the leader names for one more client.
 fn placed(cluster: &Cluster, leader: u32, n: u8) -> u32 {
     wait_until(Duration::from_secs(5), "the leader places a client", || {
-        let mut raw = Raw::open(cluster.address(leader), DeviceId([n; 16]));
-        raw.hello(false);
-        match raw.receive() {
+        match answer_to_hello(cluster, leader, n) {
             ServerMsg::Redirect(to) => Some(to.seat),
             ServerMsg::GoAway { .. } => None,
             other => panic!("the leader answered {other:?}"),
         }
     })
+}
+
+fn answer_to_hello(cluster: &Cluster, leader: u32, n: u8) -> ServerMsg {
+    let mut raw = Raw::open(cluster.address(leader), DeviceId([n; 16]));
+    raw.hello(false);
+    raw.receive()
 }
 
 /// A hundred clients that stay connected: according to the servers themselves, their numbers of
@@ -162,7 +166,13 @@ fn even_sessions(cluster: &Cluster, leader: u32, count: usize, clients: u64) {
 fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
     wait_until(Duration::from_secs(5), "the leader uses every follower", || {
         let leader = cluster.agreed()?.node_id;
-        let named: BTreeSet<u32> = (0..5).map(|n| placed(cluster, leader, n)).collect();
+        let name = |n: u8| match answer_to_hello(cluster, leader, n) {
+            ServerMsg::Redirect(to) => Some(to.seat),
+            // A new leader serves clients itself until a follower has confirmed an entry.
+            ServerMsg::Welcome(_) | ServerMsg::GoAway { .. } => None,
+            other => panic!("the leader answered {other:?}"),
+        };
+        let named = (0..5).map(name).collect::<Option<BTreeSet<u32>>>()?;
         (named.len() == count).then_some(leader)
     })
 }

@@ -129,6 +129,8 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     cluster.leader();
     let bob = cluster.person("bob");
     bob.register();
+    // Servers 1 and 2 must both have data of the first generation.
+    cluster.same_state_on(3);
     let mut alice = Raw::connect(cluster.address(3), DeviceId([7; 16]));
     alice.register("alice", "the password of alice");
     alice.resume(Vec::new());
@@ -161,7 +163,9 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
         cluster.agreed_among(&[3]).filter(|node| node.node_id == 3)
     });
     assert!(leader.term > read(&file)["term"].as_u64().unwrap(), "{leader:?}");
-    let texts = receives(&bob, usize::try_from(acked).unwrap());
+    // More may be kept than was acknowledged. Bob reads all of it, so that none is left for later.
+    let last = cluster.person("alice").known().send("bob", &["the last one"]);
+    let texts = receives(&bob, usize::try_from(last[0].seq).unwrap());
     let had: BTreeSet<_> = texts.iter().cloned().collect();
     for number in 1..=acked {
         assert!(had.contains(&format!("m{number}")), "{number} of {acked} acknowledged");
@@ -193,7 +197,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     alice.send("bob", &["one"]);
-    cluster.same_state();
+    cluster.same_state_on(3);
     let busy = cluster.home().join("busy.plan");
     let words = ["recover", "plan", "--out", busy.to_str().unwrap()];
     let said = ends(&cluster.node(1).tool(&words), REFUSED);
@@ -246,7 +250,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let live = dave.tail();
     alice.send("dave", &["kept 4"]);
     live.wait_for(1, SOON);
-    cluster.same_state();
+    cluster.same_state_on(3);
     // Messages that two servers acknowledge without the third are lost with them.
     cluster.kill(3);
     cluster.leader();
@@ -290,7 +294,7 @@ fn two_servers_that_were_recovered_by_mistake_refuse_each_other() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
     cluster.person("alice").send("alice", &["a note"]);
-    cluster.same_state();
+    cluster.same_state_on(3);
     cluster.kill_all();
     for node_id in [1, 3] {
         let file = plan(&mut cluster, node_id, &format!("n{node_id}.plan"));

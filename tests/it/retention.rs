@@ -249,6 +249,10 @@ fn a_scrub_leaves_deleted_text_in_no_file() {
     cluster.kill(1);
     cluster.up(1);
     let short = alice.send("alice", &[KEY]);
+    // Rows reach the journal a moment after the acknowledgement.
+    wait_until(SOON, "the journal has the text", || {
+        files_with(&data, KEY).contains(".jnl").then_some(())
+    });
     for said in [long, short] {
         change(&alice, "alice", &["--delete", &said[0].id], &[]);
     }

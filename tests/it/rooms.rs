@@ -11,6 +11,7 @@ use rustchat::wire::message::{
     ClientMsg, ConversationInfo, Fetch, Hello, MarkEntry, Purpose, ROOMS, RoomInfo, ServerMsg,
 };
 use std::collections::BTreeMap;
+use std::net::TcpStream;
 use std::time::Duration;
 
 over_every_store! {
@@ -51,7 +52,9 @@ pub fn connect(cluster: &Cluster, node_id: u32, device: u8, features: u64) -> Ra
         events_after: None,
     });
     wait_until(SOON, &format!("server {node_id} says welcome"), || {
-        let mut raw = Raw::open(cluster.address(node_id), device);
+        // It may not listen yet, although the others have a leader.
+        let stream = TcpStream::connect(cluster.address(node_id)).ok()?;
+        let mut raw = Raw::over(stream, device).ok()?;
         raw.send(&hello);
         // It sends clients away until it knows the leader.
         matches!(raw.receive(), ServerMsg::Welcome(_)).then_some(raw)

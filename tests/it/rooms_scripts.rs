@@ -111,7 +111,8 @@ fn listed(cluster: &Cluster, room: &str) -> Value {
 #[test]
 fn operators_create_change_and_archive_rooms() {
     let cluster = Cluster::start(3);
-    cluster.leader();
+    // A list shows only what its server has applied, so the first server must take every command.
+    cluster.healthy();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();
     create(&cluster, &["ops", "--topic", "outages and deploys", "--owner", "alice"]);

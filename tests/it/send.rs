@@ -115,6 +115,10 @@ fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
     let mut child = command.spawn().unwrap();
     let mut input = child.stdin.take().unwrap();
     input.write_all(b"\none\n").unwrap();
+    // The sender must know the outcome, too: its server may be slower than that of the tail.
+    let mut line = String::new();
+    BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+    assert_eq!(PrintedMessage::read(&line).text, "one");
     let tail = bob.tail();
     tail.wait_for(4, SOON);
     let leader = cluster.leader().node_id;
