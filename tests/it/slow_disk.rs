@@ -23,6 +23,8 @@ fn a_stream_over_slow_disks_arrives_once_and_shares_its_syncs() {
         .variable(slow_fsync::DELAY, &ADDED.as_micros().to_string())
         .start(3);
     let leader = cluster.healthy().node_id;
+    let syncs_of = |node_id: u32| cluster.status_of(node_id).unwrap().fsyncs;
+    let before = [1, 2, 3].map(|node_id| (node_id, syncs_of(node_id)));
 
     let mut bench = cluster.program();
     bench.args(["bench", "stream", "--json", "--messages", &MESSAGES.to_string(), "--server"]);
@@ -35,16 +37,20 @@ fn a_stream_over_slow_disks_arrives_once_and_shares_its_syncs() {
     let carried = (report["messages"].as_u64(), report["deliveries"].as_u64());
     assert_eq!(carried, (Some(MESSAGES), Some(MESSAGES)), "{report}");
 
-    for node_id in cluster.node_ids() {
+    // The stream needs only a majority, so one server may sync it after the report.
+    cluster.same_state_on(3);
+    for (node_id, before) in before {
+        let n = syncs_of(node_id) - before;
+        assert!(0 < n && n * PER_SYNC < MESSAGES, "{n} syncs of server {node_id}");
         let (fast, all) =
             (syncs_within(&cluster, node_id, "0.004"), syncs_within(&cluster, node_id, "+Inf"));
         assert!(fast == 0 && all > 0, "{fast} of {all} syncs of server {node_id} were not slowed");
     }
     let syncs: Vec<_> = report["fsyncs"].as_array().unwrap().iter().map(Value::as_u64).collect();
     assert_eq!(syncs.len(), 3, "{report}");
-    let shared = syncs.iter().all(|n| n.is_some_and(|n| 0 < n && n * PER_SYNC < MESSAGES));
-    assert!(shared, "{syncs:?} syncs for {MESSAGES} messages");
-    cluster.same_state();
+    let shared = syncs.iter().all(|n| n.is_some_and(|n| n * PER_SYNC < MESSAGES));
+    let synced = syncs.iter().filter(|n| **n > Some(0)).count();
+    assert!(shared && synced >= 2, "{syncs:?} syncs for {MESSAGES} messages");
 }
 
 /// How many of a server's appends were synced within this many seconds.

@@ -1,6 +1,7 @@
 //! Names that look like another one are refused everywhere.
 
-use crate::harness::{Cluster, Raw};
+use super::SOON;
+use crate::harness::{Cluster, Raw, wait_until};
 use crate::support::hostile::NAMES;
 use rustchat::chat::command::{Command, Register};
 use rustchat::chat::event::Event;
@@ -58,7 +59,7 @@ fn is_user(row: Row) -> bool {
 /// event.
 #[test]
 fn a_server_registers_nobody_who_looks_like_somebody_else() {
-    let mut cluster = Cluster::setup().variable("RUSTCHAT_LOG", "trace").start(1);
+    let cluster = Cluster::setup().variable("RUSTCHAT_LOG", "trace").start(1);
     cluster.leader();
     let mut alice = Raw::connect(cluster.address(1), DeviceId([1; 16]));
     alice.register("alice", "the password of alice");
@@ -92,7 +93,9 @@ fn a_server_registers_nobody_who_looks_like_somebody_else() {
             _ => None,
         });
     }
-    let log = cluster.node(1).wrote("log");
+    let log = wait_until(SOON, "the last line of the log is complete", || {
+        Some(cluster.log(1)).filter(|log| log.ends_with('\n'))
+    });
     assert_eq!(crate::support::terminal::lines(log.as_bytes()), Ok(()));
     for line in log.lines() {
         serde_json::from_str::<serde_json::Value>(line)

@@ -88,6 +88,13 @@ fn all_hostile_texts_are_displayed_harmlessly() {
     screen.wait_for(SOON, &last);
     wait_until(SOON, "nothing is unread", || (!screen.text().contains("unread")).then_some(()));
     wait_until(SOON, "nobody is shown as offline", || (!screen.text().contains('○')).then_some(()));
+    // The input is the last row: once it follows these keys, all earlier ones are drawn, too.
+    for (key, is_typed) in [("¤", true), ("\x7f", false)] {
+        screen.keys(key);
+        wait_until(SOON, &format!("the input follows {key:?}"), || {
+            (screen.text().lines().last()?.contains('¤') == is_typed).then_some(())
+        });
+    }
     let frame = around(&screen.text());
     assert_eq!(frame[0], " rustchat            │", "{frame:?}");
     assert_eq!(frame[1], ">1 mallory           │", "{frame:?}");
