@@ -37,7 +37,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
 #[test]
 fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
     let mut cluster = Cluster::start(3);
-    let leader = cluster.leader().node_id;
+    let leader = cluster.healthy().node_id;
     let gone: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     gone.iter().for_each(|node_id| cluster.kill(*node_id));
@@ -105,11 +105,12 @@ fn a_server_that_the_majority_needs_is_not_drained() {
     let leader = cluster.healthy().node_id;
     let third = cluster.node_ids().into_iter().find(|s| ![node_id, leader].contains(s)).unwrap();
     cluster.kill(third);
-    let refused = || {
-        let output = cluster.rustchat(&["drain", &node_id.to_string()]);
-        (output.status.code() == Some(5)).then(|| crate::harness::texts(&output).1)
-    };
-    let said = wait_until(SOON, "it is refused once the other one is missed", refused);
+    // Until then, a real drain would be carried out.
+    wait_until(SOON, "the other one is missed", || {
+        let output = cluster.rustchat(&["drain", &node_id.to_string(), "--dry-run"]);
+        (output.status.code() == Some(5)).then_some(())
+    });
+    let said = cluster.fails(5, &["drain", &node_id.to_string()]);
     assert!(said.contains("there would be no majority"), "{said}");
     cluster.up(third);
     let said = wait_until(SOON, "with all of them it is done", || {

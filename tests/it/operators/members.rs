@@ -33,7 +33,7 @@ fn a_fourth_server_is_added_promoted_and_removed() {
         output.status.success().then(|| crate::harness::texts(&output).0)
     });
     assert!(said.contains("server 4 votes: 4 voters, 3 needed, 4 up"), "{said}");
-    let state = cluster.same_state();
+    let state = cluster.same_state_on(4);
     assert_eq!(state.len(), 4);
     wait_until(SOON, "all is well with four", || {
         cluster.well().filter(|json| json["quorum"]["voters"] == 4)
@@ -43,6 +43,8 @@ fn a_fourth_server_is_added_promoted_and_removed() {
     cluster.leader();
     alice.send("alice", &["while the first is away"]);
     cluster.up(1);
+    // Admin commands go to the first server, which must know the leader.
+    cluster.healthy();
     cluster.same_state();
 
     let said = cluster.fails(64, &["member", "remove", "4"]);
@@ -81,11 +83,13 @@ fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
     cluster.kill(others[0]);
-    let refused = || {
-        let output = cluster.rustchat(&["member", "remove", "--yes", &others[1].to_string()]);
-        (output.status.code() == Some(5)).then(|| crate::harness::texts(&output).1)
-    };
-    let said = wait_until(SOON, "the one that is needed stays", refused);
+    let needed = others[1].to_string();
+    // Until then, a real removal would begin.
+    wait_until(SOON, "the dead one is missed", || {
+        let output = cluster.rustchat(&["member", "remove", "--dry-run", &needed]);
+        (output.status.code() == Some(5)).then_some(())
+    });
+    let said = cluster.fails(5, &["member", "remove", "--yes", &needed]);
     assert!(said.contains("there would be no majority"), "{said}");
     let said = cluster.done(&["member", "remove", "--yes", &others[0].to_string()]);
     assert!(said.contains("is no longer a member"), "{said}");
@@ -94,7 +98,9 @@ fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
     // Either of two servers can be removed. The other one is then a cluster of one.
     let said = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
     assert!(said.contains("is no longer a member"), "{said}");
-    let said = cluster.fails(5, &["member", "remove", "--yes", &others[1].to_string()]);
+    // The removed server may still accept connections.
+    let admin = cluster.admin(others[1]).to_string();
+    let said = cluster.fails(5, &["member", "remove", "--yes", &needed, "--admin", &admin]);
     assert!(said.contains("the only voter"), "{said}");
 }
 

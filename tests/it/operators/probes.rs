@@ -42,7 +42,7 @@ fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
 #[test]
 fn every_server_serves_status_events_and_metrics() {
     let cluster = Cluster::start(3);
-    let leader = cluster.leader();
+    let leader = cluster.healthy();
     let alice = cluster.person("alice");
     alice.register();
     alice.send("alice", &["one", "two"]);
