@@ -164,9 +164,13 @@ fn at(port: u16) -> UdpSocket {
 async fn servers_that_are_made_to_ask_each_other_stay_silent() {
     let port = free_port();
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
-    let found =
-        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Keep).await.unwrap();
-    assert_eq!(found.len(), 2, "both have their sockets open");
+    for cluster in [ClusterId([1; 16]), ClusterId([2; 16])] {
+        let time_limit = ResponseTimeout { others: ANSWER_TIMEOUT.silence, ..ANSWER_TIMEOUT };
+        let found = ask(&here(port), Purpose::Client, time_limit, |a| take(a.cluster == cluster))
+            .await
+            .unwrap();
+        assert_eq!(found.last().map(|a| a.cluster), Some(cluster), "it has its socket open");
+    }
     let (spoofed, honest) = (at(port), at(0));
     let question =
         |nonce| encode_question(&Question { version: 1, nonce, purpose: Purpose::Client });

@@ -347,6 +347,22 @@ impl Cluster {
         self.wait("incarnations are not known", known).await;
     }
 
+    /// Waits until all nodes of a new cluster are connected with each other, and have applied the
+    /// entries that the leader writes by itself.
+    pub(super) async fn until_settled(&self) {
+        let is_ready = |(node, _): &(Node, CancellationToken)| {
+            let ctx = &node.inner.ctx;
+            ctx.live().len() == self.nodes.len() && ctx.applied.facts().identity.is_some()
+        };
+        self.wait("not all are connected and founded", || self.nodes.values().all(is_ready)).await;
+        self.until_incarnations_are_known().await;
+        let is_applied = |node_id: &u32| {
+            let store = self.store(*node_id);
+            store.checkpoint().applied == store.bounds().last
+        };
+        self.wait("not all is applied", || self.nodes.keys().all(is_applied)).await;
+    }
+
     /// Waits until `leader` remembers that `node_id` acknowledged `index`.
     pub(super) async fn until_acknowledged(&self, leader: u32, node_id: u32, index: u64) {
         let ctx = &self.node(leader).inner.ctx;

@@ -1,8 +1,8 @@
 //! When there is an election, and when there is none.
 
 use super::cluster::{Backend, Cluster, poll_pause};
-use crate::raft::Role;
 use crate::raft::types::{EventKind, NodeEvent};
+use crate::raft::{RaftConfig, Role};
 use std::time::{Duration, Instant};
 
 /// Checks for `time` that no vote is requested and no term changes.
@@ -74,22 +74,27 @@ async fn a_node_without_all_committed_entries_is_not_elected() {
     cluster.commit_text(2, "the first does not").await;
     cluster.agree().await;
     cluster.stop_all().await;
-    // Node 1 campaigns before node 2, because its ID is lower.
+    // Node 1 campaigns first: a drained node that has heard a leader lately leaves that to others.
+    let drained = RaftConfig { draining: true, ..cluster.config(2, false) };
+    cluster.start_as(drained).await;
+    cluster.node(2).inner.ctx.note_leader_heard();
     cluster.start(1).await;
-    cluster.start(2).await;
+    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(1);
+    cluster.wait("node 1 is not refused", || cluster.node(2).events().iter().any(refused)).await;
+    cluster.node(2).inner.ctx.set_draining(false);
     assert_eq!(cluster.leader().await, 2);
     cluster.commit_text(1, "now all of it").await;
     cluster.agree().await;
-    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(1);
-    let events = cluster.node(2).events();
-    assert!(events.iter().any(refused), "{events:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_leaves_hands_over_at_once() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    // The successor needs the whole log, and the vote of the third node.
+    cluster.until_settled().await;
     let first = cluster.leader().await;
     cluster.commit_text(first, "before").await;
+    cluster.agree().await;
     let term = cluster.status(first).term;
     let begun = Instant::now();
     cluster.node(first).shutdown().await;

@@ -22,7 +22,7 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
         cluster.start_knowing(node_id, format).await;
     }
     cluster.leader().await;
-    cluster.until_incarnations_are_known().await;
+    cluster.until_settled().await;
     assert!(!cluster.node(1).inner.ctx.all_know_format(2), "server 3 does not");
     cluster.commit_text(3, "an old server takes part").await;
     cluster.agree().await;

@@ -71,13 +71,17 @@ impl Fake {
     /// Waits until one of `node_ids` refuses this server, and returns that node ID and the reason.
     async fn until_refused(&self, node_ids: &[u32]) -> (u32, String) {
         let mut refusals = self.mesh.refusals();
-        let refused = refusals.wait_for(|all| all.keys().any(|node_id| node_ids.contains(node_id)));
-        let refused = tokio::time::timeout(DEADLINE, refused).await.expect("it is refused");
-        let refused = refused.unwrap();
-        let (node_id, refusal) =
-            refused.iter().find(|(node_id, _)| node_ids.contains(node_id)).unwrap();
-        assert!(!refusal.by_us, "{refusal:?}");
-        (*node_id, refusal.reason.text.clone())
+        let mut found = None;
+        // This server may refuse too, when the other one calls to announce its address.
+        let refused = refusals.wait_for(|all| {
+            found = node_ids.iter().find_map(|node_id| {
+                let refusal = all.get(node_id).filter(|refusal| !refusal.by_us)?;
+                Some((*node_id, refusal.reason.text.clone()))
+            });
+            found.is_some()
+        });
+        drop(tokio::time::timeout(DEADLINE, refused).await.expect("it is refused").unwrap());
+        found.unwrap()
     }
 
     async fn stop(self) {

@@ -69,20 +69,23 @@ async fn heartbeats_arrive_while_the_lane_of_the_log_is_full() {
     cluster.commit_text(leader, "the other two are a majority").await;
     let mesh = cluster.node(leader).inner.ctx.mesh().unwrap();
     let part = Bytes::from(vec![0; PEER_LANE_BYTES / 8]);
-    // The lane is full on both sides: no message of the log moves any more.
-    let full = |_: &_| mesh.send(3, MessageKind::Append, part.clone()) == Err(CallError::Full);
-    let deadline = Instant::now() + DEADLINE;
-    let mut seen = 0;
-    while seen < 20 {
-        assert!(Instant::now() < deadline, "the lane is never full");
-        seen = if full(&()) { seen + 1 } else { 0 };
+    let is_full = || mesh.send(3, MessageKind::Append, part.clone()) == Err(CallError::Full);
+    let heartbeats = || *stuck.heartbeats.borrow();
+    // Only heartbeats since a message of the log last moved count: until the lane is full on both
+    // sides, the receiver makes room whenever it gets to run.
+    let deadline = Instant::now() + 2 * DEADLINE;
+    let mut before = heartbeats();
+    loop {
+        let count = heartbeats();
+        if !is_full() {
+            before = heartbeats();
+        } else if count >= before + 5 {
+            break;
+        }
+        let came = heartbeats() - before;
+        assert!(Instant::now() < deadline, "{came} heartbeats came while the lane was full");
         poll_pause().await;
     }
-    let mut heartbeats = stuck.heartbeats.subscribe();
-    let before = *heartbeats.borrow_and_update();
-    let more = tokio::time::timeout(DEADLINE, heartbeats.wait_for(|count| *count >= before + 5));
-    assert!(more.await.is_ok(), "{} heartbeats came", *stuck.heartbeats.borrow() - before);
-    assert!(full(&()), "the lane is still full");
 }
 
 struct Mute;

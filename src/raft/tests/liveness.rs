@@ -38,7 +38,8 @@ async fn liveness_pauses_while_the_raft_loop_is_stuck() {
     let raft = node.inner.ctx.raft().unwrap();
     let block = raft.external_request(move |_| {
         stuck.send(()).unwrap();
-        blocked.recv().unwrap();
+        // A worker that just blocks may leave nobody to run the timers.
+        tokio::task::block_in_place(|| blocked.recv().unwrap());
     });
     block.await.unwrap();
     timeout(DEADLINE, is_stuck).await.unwrap().unwrap();

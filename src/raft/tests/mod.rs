@@ -80,8 +80,11 @@ async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
     for node_id in 1..=3 {
         cluster.start(node_id).await;
     }
+    // No other entry may break the disk before the submitted one.
+    cluster.until_settled().await;
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "before").await;
+    cluster.agree().await;
     broken.fail_next_append();
     cluster.node(leader).submit("breaks it".into(), 1).unwrap();
     let node = cluster.node(1).clone();

@@ -60,6 +60,8 @@ async fn stopped(cluster: &mut Cluster, node_id: u32) -> Node {
 /// `hangs`: before the store fails, its writes no longer become durable.
 async fn a_leader_loses_its_store(hangs: bool) {
     let (mut cluster, stores) = cluster().await;
+    // The successor needs the vote of the third node.
+    cluster.until_settled().await;
     let first = cluster.leader().await;
     cluster.commit_text(first, "before").await;
     let term = cluster.status(first).term;

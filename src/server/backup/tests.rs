@@ -166,6 +166,24 @@ async fn submit(node: &Node, items: Vec<bytes::Bytes>) {
     }
 }
 
+/// Waits until everything that was submitted is applied. The queue keeps its order, so that is the
+/// case once a last command, which changes nothing, is applied.
+async fn drain(node: &Node, store: &Memory) {
+    let name = "the last command";
+    let last = Command::InitCluster { cluster: scripts::CLUSTER, name: name.into() };
+    node.submit(encode_command(&last), 1).unwrap();
+    let is_last =
+        |entry: &LogEntry| memchr::memmem::find(&entry.payload, name.as_bytes()).is_some();
+    loop {
+        let index = store.bounds().last.unwrap().index;
+        if store.read(index, index + 1).await.unwrap().iter().any(is_last) {
+            assert!(node.wait_applied(index, DEADLINE).await);
+            return;
+        }
+        assert!(node.wait_applied(index + 1, DEADLINE).await);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let store = Arc::new(Memory::new(1));
@@ -190,6 +208,7 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
         }
     }
     busy.await.unwrap();
+    drain(&node, &store).await;
     // The backup includes everything that was acknowledged before it was requested.
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);

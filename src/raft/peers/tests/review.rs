@@ -21,7 +21,9 @@ async fn a_live_connection_is_rechecked_on_either_side() {
         here.recheck();
         until_refused(&here, other, true, "its log was damaged").await;
         until_refused(&there, refuser, false, "its log was damaged").await;
-        assert!(here.peers().borrow().is_empty() && there.peers().borrow().is_empty());
+        assert!(here.peers().borrow().is_empty());
+        // The refusal comes on a new connection, maybe before the end of the old one is noticed.
+        until_peers(&there, 0, DEADLINE).await;
         let message = here.send(other, MessageKind::Append, Bytes::new());
         assert_eq!(message, Err(CallError::NotConnected));
 
