@@ -1,6 +1,8 @@
 //! A cluster is created once. Servers that have lost their data do not create another one.
 
 use crate::harness::{Cluster, LEADER, program, signal, texts, wait_until};
+use crate::support::subnet::Subnet;
+use rustchat::chat::state::FORMAT;
 use rustchat::tls;
 use serde_json::json;
 use std::fs;
@@ -27,6 +29,11 @@ fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
             keys.join(format!("node-{node_id}.founded")).exists().then_some(())
         });
     }
+    // The leader records the data directories of connected servers sooner than it raises the
+    // format. Without that record, server 3 would accept the emptied ones.
+    wait_until(SOON, "the format is raised", || {
+        cluster.status().iter().all(|node| node.json["format"]["current"] == FORMAT).then_some(())
+    });
     cluster.kill_all();
     for node_id in [1, 2] {
         fs::remove_dir_all(&cluster.node(node_id).data).unwrap();
@@ -55,19 +62,22 @@ fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
 /// A cluster of one server with a `nodes.conf`, and its data in the user's directory.
 struct One {
     home: TempDir,
+    subnet: Subnet,
     child: Option<Child>,
 }
 
 impl One {
     fn new(name: &str) -> Self {
-        let one = Self { home: TempDir::with_prefix("rustchat-it-").unwrap(), child: None };
+        let home = TempDir::with_prefix("rustchat-it-").unwrap();
+        let one = Self { home, subnet: Subnet::take(), child: None };
         one.write(name);
         one
     }
 
     fn write(&self, name: &str) {
+        let host = self.subnet.host(1);
         let text = format!(
-            "cluster = \"{name}\"\ndiscovery = 0\n[[node]]\nid = 1\nhost = \"127.93.1.1\"\n\
+            "cluster = \"{name}\"\ndiscovery = 0\n[[node]]\nid = 1\nhost = \"{host}\"\n\
              client = 7101\npeer = 7201\n"
         );
         fs::write(self.home.path().join("nodes.conf"), text).unwrap();
@@ -189,7 +199,7 @@ fn healthy_data_stay_where_they_are_with_rejoin() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     alice.send("bob", &["before the cut"]);
-    cluster.same_state();
+    cluster.same_state_on(3);
     for _ in 0..2 {
         cluster.kill_all();
         for node_id in 1..=3 {

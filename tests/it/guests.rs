@@ -111,7 +111,14 @@ fn relaying_needs_the_consent_of_both_operators() {
     guest.send("bob", &["hello"]);
     // A guest who is connected is sent away when either side withdraws its trust.
     for (cluster, other, name) in [(&east, &west, "west"), (&west, &east, "east")] {
+        // The one session may still be that of the last `--send`, so the tail must say it is in.
+        let logins = || {
+            let log = std::fs::read_to_string(bob.home().join("tail.log")).unwrap_or_default();
+            log.matches("rustchat: east via west n1").count()
+        };
+        let before = logins();
         let tail = guest.tail();
+        wait_until(SOON, "the guest is logged in", || (logins() > before).then_some(()));
         sessions(&east, 1);
         cluster.done(&["link", "distrust", name]);
         sessions(&east, 0);
@@ -170,6 +177,8 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
     let (alice, bob) = (east.person("alice"), east.person("bob"));
     alice.register();
     bob.register();
+    // A server that has not applied the trust yet would refuse the guest.
+    west.same_state_on(3);
     let leader = west.leader().node_id;
     let guest = at(&bob, west.address(leader));
     let screen = guest.screen();
@@ -266,22 +275,24 @@ fn finds(all: &[u8], part: &[u8]) -> bool {
 #[test]
 fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     let (west, east) = linked(1, 1);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    // Three letters would now and then be found in the ciphertext by chance.
+    let (alice, bob) = (east.person("alice"), east.person("bobby"));
     alice.register();
     bob.register();
-    alice.send("bob", &["come home soon"]);
+    alice.send("bobby", &["come home soon"]);
     let rogue = Rogue::start(&west, &east);
     let guest = at(&bob, rogue.address());
     guest.send("alice", &["meet me at the harbour"]);
     let seen = rogue.seen();
-    let device = bob.state().join("bob/devices/1");
+    let device = bob.state().join("bobby/devices/1");
     let token = std::fs::read_to_string(device.join("token")).unwrap();
     let digits = |at: usize| u8::from_str_radix(&token[at..at + 2], 16).unwrap();
     let token: Vec<u8> = (0..token.len() / 2).map(|at| digits(2 * at)).collect();
-    let password = "the password of bob";
+    let password = "the password of bobby";
     assert!(seen.there.len() > 500 && token.len() == 32, "{}", seen.there.len());
     let all = [&seen.visit[..], &seen.carried].concat();
-    for secret in [&token[..], password.as_bytes(), b"harbour", b"come home soon", b"alice", b"bob"]
+    for secret in
+        [&token[..], password.as_bytes(), b"harbour", b"come home soon", b"alice", b"bobby"]
     {
         assert!(!finds(&all, secret), "it saw {}", String::from_utf8_lossy(secret));
     }
@@ -293,7 +304,7 @@ fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     // Another login over such a relay is refused, even with bob's password.
     let device = DeviceId([6; 16]);
     let credentials =
-        Credentials { name: "bob".into(), password: password.into(), ..Credentials::default() };
+        Credentials { name: "bobby".into(), password: password.into(), ..Credentials::default() };
     let answer =
         rogue.logs_in(user, hello(Purpose::Chat, Some(device)), ClientMsg::Login(credentials));
     assert!(matches!(answer, ServerMsg::Refused { refusal: Refusal::Protocol, .. }), "{answer:?}");

@@ -16,11 +16,19 @@ fn named(name: &str) -> Cluster {
     Cluster::setup().named(name).start(1)
 }
 
-/// Two clusters of one server each. They have a leader, and cannot discover each other.
+/// Waits until the cluster has a leader and an ID. Only then can it be found and trusted.
+fn founded(cluster: &Cluster) {
+    cluster.leader();
+    wait_until(SOON, "it is founded", || {
+        cluster.status_json()["cluster"]["id"].is_string().then_some(())
+    });
+}
+
+/// Two clusters of one server each. They are founded, and cannot discover each other.
 fn west_and_east() -> (Cluster, Cluster) {
     let both = (named("west"), named("east"));
-    both.0.leader();
-    both.1.leader();
+    founded(&both.0);
+    founded(&both.1);
     both
 }
 
@@ -103,7 +111,7 @@ fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
 fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
     let (west, east, other) = (named("west"), named("east"), named("east"));
     for cluster in [&west, &east, &other] {
-        cluster.leader();
+        founded(cluster);
     }
     let trust = |code, of: &Cluster, more: &[&str]| {
         let (at, key) = (of.address(1).to_string(), of.fingerprint());
@@ -135,8 +143,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
 fn in_one_network(n: u32, more: impl Fn(Setup) -> Setup) -> (Cluster, Cluster) {
     let west = more(Cluster::setup().named("west")).start(n);
     let east = more(Cluster::setup().named("east").discovery(west.discovery())).start(1);
-    west.leader();
-    east.leader();
+    founded(&west);
+    founded(&east);
     (west, east)
 }
 
@@ -220,7 +228,7 @@ fn a_link_moves_on_to_another_server_where_its_own_is_gone() {
     west.leader();
     let links = [(&west, &east, east.address(1)), (&east, &west, west.address(1))];
     for (here, there, at) in links {
-        here.done(&["link", "trust", &at.to_string(), "--fingerprint", &there.fingerprint()]);
+        here.trusts(at, &there.fingerprint());
     }
     let is_up = |west: &Cluster| west.link("east").filter(|link| link["state"] == "up");
     wait_until(SOON, "the link is up", || is_up(&west));

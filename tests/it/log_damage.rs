@@ -120,12 +120,13 @@ fn cases() -> Vec<Case> {
     cases
 }
 
-/// Fills the log until the server at `data` has enough files, the newest with some entries.
-fn fill(cluster: &Cluster, leader: u32, data: &Path) {
-    let mut alice = Raw::connect(cluster.address(leader), DeviceId([1; 16]));
+/// Fills the log until the server at `data` has enough files, the newest with some entries. That
+/// server acknowledges the messages, so none is on its way there when the files are counted.
+fn fill(cluster: &Cluster, victim: u32, data: &Path) {
+    let mut alice = Raw::connect(cluster.address(victim), DeviceId([1; 16]));
     alice.register("alice", "a long password");
     alice.resume(vec![]);
-    let mut bob = Raw::connect(cluster.address(leader), DeviceId([2; 16]));
+    let mut bob = Raw::connect(cluster.address(victim), DeviceId([2; 16]));
     bob.register("bob", "a long password");
     drop(bob);
     let bob = Target::User(alice.lookup("bob"));
@@ -150,11 +151,15 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
     wait_until(DETECTION, "the format is raised", || {
         cluster.status().iter().all(|node| node.json["format"]["current"] == FORMAT).then_some(())
     });
-    fill(&cluster, leader, &data);
+    fill(&cluster, victim, &data);
     let whole = cluster.same_state();
     // The guard file is written within 100 ms of the last append; a clean stop waits for it.
     cluster.signal(victim, "TERM");
     assert!(cluster.node(victim).ended(DETECTION).success(), "a clean stop");
+    wait_until(DETECTION, "the proxies have counted its last frames", || {
+        let open = cluster.paths().connections();
+        open.iter().all(|(a, b)| *a != victim && *b != victim).then_some(())
+    });
     let kept = cluster.home().join("kept");
     copy(&data, &kept);
     for (what, outcome, damage) in cases() {

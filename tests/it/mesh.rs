@@ -25,7 +25,8 @@ fn every_pair_of_servers_has_exactly_one_connection() {
 #[test]
 fn a_black_holed_path_is_noticed_and_used_again() {
     let cluster = Cluster::setup().proxied().start(3);
-    let leader = cluster.leader();
+    // The leader keeps its majority only if the third server is connected.
+    let leader = cluster.healthy();
     let other = cluster.node_ids().into_iter().find(|node_id| *node_id != leader.node_id).unwrap();
     let hears = |cluster: &Cluster| {
         let all = cluster.status();

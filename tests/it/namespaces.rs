@@ -80,7 +80,7 @@ fn a_rogue_that_always_answers_first_gets_no_password_and_keeps_nobody_away() {
         let named = ["--fingerprint", &key, "--register", "--send", "alice"];
         let named = net.chat_within(found, "c1", dir, &user, &named, "named\n");
         assert!(named.status.success(), "{}", describe(&named, &all.servers));
-        assert!(rogue.asked() > 0, "the rogue has answered");
+        wait_until(found, "the rogue has answered", || (rogue.asked() > 0).then_some(()));
         assert_eq!(rogue.connections(), 0, "nobody believed it");
         // A client that does not know it is told that there are two, and sends nothing to either.
         if signed {
@@ -229,7 +229,8 @@ impl Network {
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+        // The program may end before it has read anything. Its exit code then says why.
+        drop(child.stdin.take().unwrap().write_all(input.as_bytes()));
         wait_until(deadline, "the client ends", || child.try_wait().unwrap());
         child.wait_with_output().unwrap()
     }

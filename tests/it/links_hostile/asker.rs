@@ -220,7 +220,7 @@ fn a_greedy_cluster_holds_up_nobody_here() {
         eprintln!("acknowledged after p50/p99: quiet {quiet:?}, with a greedy cluster {greedy:?}");
         alice.send("bob", &["done"]);
         wait_until(SOON, "local messages arrive", || {
-            (tail.said().last()?.text == "done").then_some(())
+            tail.said().iter().any(|said| said.text == "done").then_some(())
         });
         drop(ends);
     });

@@ -50,9 +50,12 @@ impl Rogue {
         };
         let keys = signed.then(|| NodeKeys::parse(&text, 1).unwrap());
         let (one, two) = (Arc::clone(&heard), Arc::clone(&heard));
+        // The sockets are open before the first client asks.
+        let socket = on_its_host(|| UdpSocket::bind("0.0.0.0:7100").unwrap());
+        let listener = on_its_host(|| TcpListener::bind("0.0.0.0:7101").unwrap());
         let threads = vec![
-            on_its_host(move || answer_all(&one, &answer, keys.as_ref())),
-            on_its_host(move || listen(&two, &text)),
+            std::thread::spawn(move || answer_all(&socket, &one, &answer, keys.as_ref())),
+            std::thread::spawn(move || listen(&listener, &two, &text)),
         ];
         Self { heard, threads }
     }
@@ -81,19 +84,19 @@ impl Drop for Rogue {
     }
 }
 
-/// Starts a thread in the network namespace of the host `rogue`.
-fn on_its_host(work: impl FnOnce() + Send + 'static) -> JoinHandle<()> {
+/// Opens a socket in the network namespace of the host `rogue`, where it stays.
+fn on_its_host<T: Send + 'static>(open: impl FnOnce() -> T + Send + 'static) -> T {
     use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
-    std::thread::spawn(move || {
+    let thread = std::thread::spawn(move || {
         let host = std::fs::File::open("/run/netns/rogue").unwrap();
         let network = Some(LinkNameSpaceType::Network);
         move_into_link_name_space(std::os::fd::AsFd::as_fd(&host), network).unwrap();
-        work();
-    })
+        open()
+    });
+    thread.join().unwrap()
 }
 
-fn answer_all(heard: &Heard, answer: &Answer, keys: Option<&NodeKeys>) {
-    let socket = UdpSocket::bind("0.0.0.0:7100").unwrap();
+fn answer_all(socket: &UdpSocket, heard: &Heard, answer: &Answer, keys: Option<&NodeKeys>) {
     socket.set_read_timeout(Some(POLL_INTERVAL)).unwrap();
     let mut datagram = [0; 2048];
     while !heard.ended.load(Ordering::SeqCst) {
@@ -107,8 +110,7 @@ fn answer_all(heard: &Heard, answer: &Answer, keys: Option<&NodeKeys>) {
 }
 
 /// A TLS server with keys of its own, which counts what clients send.
-fn listen(heard: &Heard, keys: &str) {
-    let listener = TcpListener::bind("0.0.0.0:7101").unwrap();
+fn listen(listener: &TcpListener, heard: &Heard, keys: &str) {
     listener.set_nonblocking(true).unwrap();
     while !heard.ended.load(Ordering::SeqCst) {
         let Ok((stream, _)) = listener.accept() else {
