@@ -171,12 +171,13 @@ async fn submit(node: &Node, items: Vec<bytes::Bytes>) {
 async fn drain(node: &Node, store: &Memory) {
     let name = "the last command";
     let last = Command::InitCluster { cluster: scripts::CLUSTER, name: name.into() };
+    let from = store.bounds().last.unwrap().index;
     node.submit(encode_command(&last), 1).unwrap();
     let is_last =
         |entry: &LogEntry| memchr::memmem::find(&entry.payload, name.as_bytes()).is_some();
     loop {
         let index = store.bounds().last.unwrap().index;
-        if store.read(index, index + 1).await.unwrap().iter().any(is_last) {
+        if store.read(from, index + 1).await.unwrap().iter().any(is_last) {
             assert!(node.wait_applied(index, DEADLINE).await);
             return;
         }
