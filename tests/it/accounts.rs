@@ -1,7 +1,7 @@
 //! Accounts: registration, refused logins, and logins with a stored device token.
 
 use crate::harness::{
-    Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, texts,
+    Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, texts, wait_until,
 };
 use bytes::Bytes;
 use rustchat::chat::ids::DeviceId;
@@ -9,6 +9,7 @@ use rustchat::chat::refusal::Refusal;
 use rustchat::client::key::DeviceKey;
 use rustchat::wire::message::{ClientMsg, ServerMsg};
 use serde_json::Value;
+use std::process::Command;
 use std::time::Duration;
 
 over_every_store! {
@@ -232,6 +233,17 @@ fn accounts_outlive_their_leader(stores: Stores) {
     cluster.person("alice").elsewhere("laptop").known().register();
 }
 
+/// Waits for a question about a password, and for the echo to be turned off, which comes after it.
+#[track_caller]
+fn await_hidden_input(terminal: &Terminal, question: &str) {
+    terminal.wait_for(SOON, question);
+    let input = format!("/proc/{}/fd/0", terminal.pid());
+    wait_until(SOON, "the echo is off", || {
+        let modes = Command::new("stty").args(["-a", "-F", &input]).output().unwrap();
+        ends(&modes, 0).split_whitespace().any(|mode| mode == "-echo").then_some(())
+    });
+}
+
 #[test]
 fn a_person_is_asked_for_the_password_once() {
     let cluster = Cluster::start(1);
@@ -240,9 +252,9 @@ fn a_person_is_asked_for_the_password_once() {
     let discovery = cluster.discovery().to_string();
     let words = ["chat", "--user", "alice", "--discovery", &discovery];
     let mut first = Terminal::run(&home, [&words[..], &["--register"]].concat());
-    first.wait_for(SOON, "Password for alice:");
+    await_hidden_input(&first, "Password for alice:");
     first.keys("a secret\r");
-    first.wait_for(SOON, "Repeat it:");
+    await_hidden_input(&first, "Repeat it:");
     first.keys("a secret\r");
     first.wait_for(SOON, "alice@n1");
     first.keys("/quit\r");

@@ -132,6 +132,7 @@ fn a_running_cluster_is_backed_up(stores: Stores) {
     assert_eq!((&head["stale"], &head["offline"]), (&false.into(), &false.into()));
     assert_eq!(head["members"].as_array().unwrap().len(), 3);
     talk.ended(SOON);
+    cluster.same_state_on(3);
 
     // Without a majority, the server cannot know whether it is up to date.
     cluster.kill(1);
@@ -258,7 +259,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let before = alice.send("bob", &["before 1", "before 2", "before 3"]);
     assert_eq!(said(&hears(&bob, "before 3")), ["before 1", "before 2", "before 3"]);
     alice.send("bob", &["before 4"]);
-    cluster.same_state();
+    cluster.same_state_on(3);
     stop(&mut cluster, 3);
     let (file, _) = create(&mut cluster, 3, "cluster.backup", 0);
     cluster.up(3);
@@ -267,6 +268,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     // under sequence numbers that other messages will get, and the ID of carol's conversation will
     // be used again.
     alice.send("bob", &["lost 1", "lost 2"]);
+    hears(&bob, "lost 2");
     carol.send("bob", &["lost too"]);
     hears(&bob, "lost too");
     // More than can be acknowledged before the servers die. A database acknowledges fewer.

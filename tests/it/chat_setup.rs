@@ -141,9 +141,10 @@ fn notifications_use_the_terminals_protocol() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();
     bob.send("alice", &["first"]);
-    for (environment, before, after) in [
-        (&[][..], "\x07\x1b]9;bob: ", "\x07"),
-        (&[("TMUX", "/tmp/tmux")], "\x07\x1bPtmux;\x1b\x1b]9;bob: ", "\x07\x1b\\"),
+    // Each round has its own text, because the screen also shows the earlier one.
+    for (seen, environment, before, after) in [
+        ("seen once", &[][..], "\x07\x1b]9;bob: ", "\x07"),
+        ("seen again", &[("TMUX", "/tmp/tmux")], "\x07\x1bPtmux;\x1b\x1b]9;bob: ", "\x07\x1b\\"),
     ] {
         let mut screen = screen(&alice, &[], environment);
         screen.wait_for(SOON, "alice@n1");
@@ -151,9 +152,12 @@ fn notifications_use_the_terminals_protocol() {
         screen.wait_for(SOON, "bob  first");
         // The terminal has the focus, then another window.
         screen.keys("\x1b[I");
-        bob.send("alice", &["seen"]);
-        screen.wait_for(SOON, "bob  seen");
-        screen.keys("\x1b[O");
+        bob.send("alice", &[seen]);
+        screen.wait_for(SOON, &format!("bob  {seen}"));
+        // The typed word shows that the loss of the focus has been handled.
+        screen.keys("\x1b[Oaway");
+        screen.wait_for(SOON, "away");
+        screen.keys("\x15");
         bob.send("alice", &["unseen"]);
         wait_for_bytes(&screen, &format!("{before}unseen{after}"));
         wait_for_bytes(&screen, "\x1b]2;(1) rustchat\x07");

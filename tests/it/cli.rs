@@ -104,7 +104,7 @@ fn the_exit_code_of_status_gives_the_severity() {
     let mut cluster = Cluster::of(3);
     let status = |cluster: &Cluster| {
         let mut command = cluster.program();
-        command.args(["status", "--timeout", "1s", "--nodes"]).arg(cluster.conf());
+        command.args(["status", "--timeout", "10s", "--nodes"]).arg(cluster.conf());
         command.output().unwrap().status.code()
     };
     assert_eq!(status(&cluster), Some(3), "nobody answers");

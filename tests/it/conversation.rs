@@ -1,6 +1,9 @@
 //! Users write to each other while servers fail.
 
-use crate::harness::{LEADER, PrintedMessage, Stores, over_every_store, wait_until};
+use crate::harness::{Guard, LEADER, PrintedMessage, Stores, over_every_store, wait_until};
+use std::fs::File;
+use std::io::Write;
+use std::process::Stdio;
 use std::time::Duration;
 
 over_every_store! {
@@ -27,6 +30,8 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     alice.register();
     bob.register();
+    // The leader assigns clients only to followers that have its log.
+    cluster.same_state_on(3);
     let (hears_a, hears_b) = (alice.tail(), bob.tail());
     // Each follower serves one client: the leader assigns clients to followers in turn.
     wait_until(SOON, "a session on each follower and none on the leader", || {
@@ -86,14 +91,30 @@ fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores
     bob.register();
     alice.register();
     let texts = lines("line", 3000);
-    let sending = alice.start_sending("bob", &texts);
-    let before = sending.wait_for(300, SOON);
-    assert!(before.len() < texts.len(), "it must still be sending");
+    let printed = alice.home().join("sent.json");
+    let said = || -> Vec<PrintedMessage> {
+        let text = std::fs::read_to_string(&printed).unwrap();
+        let whole = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+        whole.map(PrintedMessage::read).collect()
+    };
+    let mut command = alice.chat(&["--send", "bob", "--json"]);
+    command.stdin(Stdio::piped()).stdout(File::create(&printed).unwrap());
+    let mut sending = Guard(command.spawn().unwrap());
+    let mut input = sending.0.stdin.take().unwrap();
+    // The last lines are held back, so that alice is still sending however fast the servers are.
+    let (first, last) = texts.split_at(2900);
+    input.write_all((first.join("\n") + "\n").as_bytes()).unwrap();
+    wait_until(SOON, "300 lines are acknowledged", || (said().len() >= 300).then_some(()));
     cluster.kill_all();
-    let acknowledged = sending.said();
+    let acknowledged = said();
+    input.write_all((last.join("\n") + "\n").as_bytes()).unwrap();
+    drop(input);
     cluster.start_all();
     cluster.leader();
-    let sent = sending.ended(Duration::from_secs(60));
+    let status =
+        wait_until(Duration::from_secs(60), "alice's send ends", || sending.0.try_wait().unwrap());
+    assert!(status.success(), "{status}");
+    let sent = said();
     assert_eq!(spoken(&sent, "alice"), texts, "all are committed in the end");
     assert_eq!(&sent[..acknowledged.len()], acknowledged);
     let heard = bob.tail().wait_for(texts.len(), Duration::from_secs(30));

@@ -56,9 +56,8 @@ fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
         cluster.node_ids().into_iter().filter(|other| *other != node_id).collect();
     others.iter().for_each(|other| cluster.kill(*other));
     let sessions = || {
-        let all = cluster.status();
-        let own = all.iter().find(|node| node.node_id == node_id)?;
-        (own.json["leader"].is_null()).then(|| own.json["sessions"].as_u64()).flatten()
+        let own = cluster.status_of(node_id)?;
+        own.leader.is_none().then_some(own.sessions)
     };
     assert_eq!(wait_until(SOON, "the server has no leader", sessions), 1);
     watch(Duration::from_secs(5), "it keeps its client", || match sessions() {

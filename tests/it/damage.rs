@@ -59,7 +59,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
         sent += lines.len();
         let leader = cluster.leader().node_id;
         let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
-        cluster.same_state();
+        cluster.same_state_on(3);
         // The guard file is written within 100 ms of the last append; a clean stop waits for it.
         cluster.signal(victim, "TERM");
         assert!(cluster.node(victim).ended(DETECTION).success(), "{what}: a clean stop");
@@ -186,6 +186,8 @@ fn an_emptied_directory_is_refused_and_rejoins() {
     let bob = cluster.person("bob");
     let leader = cluster.leader().node_id;
     bob.register();
+    // The others know a directory only once its server has been connected to them.
+    cluster.healthy();
     let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(victim);
     let data = cluster.node(victim).data.clone();
@@ -220,11 +222,12 @@ impl Drop for Ended {
 fn a_foreign_or_locked_directory_is_refused() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
-    wait_until(DETECTION, "the first server knows its cluster", || {
-        cluster.node(1).wrote("log").contains("the cluster is founded").then_some(())
+    let data = cluster.node(1).data.clone();
+    wait_until(DETECTION, "the first server has saved its cluster's ID", || {
+        let identity = std::fs::read_to_string(data.join("identity")).ok()?;
+        (!identity.contains("cluster = -")).then_some(())
     });
     cluster.same_state();
-    let data = cluster.node(1).data.clone();
     let home = data.parent().unwrap().to_owned();
     let serve = |node_id: &str, data: &Path, conf: &Path| {
         let mut command = program(&home);

@@ -111,11 +111,19 @@ fn every_device_of_a_user_gets_everything(stores: Stores) {
             cluster.status().iter().filter_map(|node| node.json["sessions"].as_u64()).sum();
         (open >= 3).then_some(())
     });
+    // A session counts before its delivery starts, and then misses what another device has read.
+    wait_until(Duration::from_secs(10), "every device prints", || {
+        alice.send("bob", &["ready?"]);
+        devices.iter().all(|device| !device.said().is_empty()).then_some(())
+    });
     alice.send("bob", &["one", "two"]);
     bob.send("alice", &["three"]);
     for device in devices {
-        let said = device.wait_for(3, Duration::from_secs(10));
-        let texts: Vec<_> = said.iter().map(|said| said.text.as_str()).collect();
+        let texts = wait_until(Duration::from_secs(10), "a device has three messages", || {
+            let texts = device.said().into_iter().map(|said| said.text);
+            let texts: Vec<_> = texts.skip_while(|text| text == "ready?").collect();
+            (texts.len() >= 3).then_some(texts)
+        });
         assert_eq!(texts, ["one", "two", "three"]);
     }
 }
@@ -139,7 +147,8 @@ fn a_reader_that_stops_reading_stays_and_catches_up() {
         alice.ack(number - 1);
     }
     let session = |cluster: &Cluster| {
-        cluster.status().iter().filter_map(|node| node.json["sessions"].as_u64()).sum::<u64>()
+        let all = cluster.node_ids().into_iter().filter_map(|node_id| cluster.status_of(node_id));
+        all.map(|status| status.sessions).sum::<u32>()
     };
     let rest = Duration::from_secs(31).saturating_sub(start.elapsed());
     watch(rest, "the one who does not read stays connected", || match session(&cluster) {

@@ -92,6 +92,9 @@ fn its_commands_work_and_a_signal_removes_everything() {
 fn kept_data_stays_and_its_servers_do_not() {
     let mut demo = Demo::start(&["--keep"]);
     demo.command();
+    // The other two servers may have elected a leader before the first one has started.
+    let data = demo.dirs().pop().expect("a directory").join("server-1");
+    wait_until(START, "the first server has data", || data.is_dir().then_some(()));
     signal(demo.child.id(), "TERM");
     assert_eq!(demo.ended(), Some(0));
     let dir = demo.dirs().pop().expect("it was to be kept");
@@ -128,7 +131,10 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
             name => signal(terminal.pid(), name),
         }
         assert_eq!(terminal.ended(END), 0, "{way_out}");
-        assert!(!terminal.is_full_screen(), "{way_out}: the terminal is given back");
+        // The program's last output may still be on its way.
+        wait_until(END, &format!("{way_out}: the terminal is given back"), || {
+            (!terminal.is_full_screen()).then_some(())
+        });
         assert_eq!(dirs(home.path()), [] as [PathBuf; 0], "{way_out}");
         gone(&dir);
     }
