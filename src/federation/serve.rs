@@ -126,13 +126,18 @@ pub(crate) async fn run(
                 let answer = exports(local, link, &pull).await;
                 only_known(answer, features)
             }
-            Ok(LinkAsk::Resolve(name)) => resolve(local, &name),
+            Ok(LinkAsk::Resolve(name)) => resolve(local, &name).await,
             Ok(LinkAsk::Presence) => LinkAnswer::Presence(local.presence(&link)),
-            Ok(LinkAsk::Relay(user)) if local.is_user(user) => {
-                send(writer, &LinkAnswer::Relayed).await?;
-                return Ok(SessionEnd::Relay { user, by: link });
+            Ok(LinkAsk::Relay(user)) => {
+                let find = || local.is_user(user).then_some(());
+                match find_user(find, local.catch_up(), "no user has this ID").await {
+                    Ok(()) => {
+                        send(writer, &LinkAnswer::Relayed).await?;
+                        return Ok(SessionEnd::Relay { user, by: link });
+                    }
+                    Err(refusal) => refusal,
+                }
             }
-            Ok(LinkAsk::Relay(_)) => refused(LinkReason::NoSuchUser, "no user has this ID"),
             Ok(LinkAsk::Hello(_)) => {
                 refused(LinkReason::Malformed, "only the first message may be a hello")
             }
@@ -165,12 +170,27 @@ async fn send(writer: &mut Writer, answer: &LinkAnswer) -> Result<usize, ConnErr
     Ok(bytes)
 }
 
-fn resolve(local: &dyn LocalCluster, name: &str) -> LinkAnswer {
-    let found = UserName::exact(name).ok().and_then(|name| local.user(&name));
-    match found {
-        Some((user, name)) => LinkAnswer::Resolved { user, name: name.to_string() },
-        None => refused(LinkReason::NoSuchUser, "no user has this name"),
+async fn resolve(local: &dyn LocalCluster, name: &str) -> LinkAnswer {
+    let find = || UserName::exact(name).ok().and_then(|name| local.user(&name));
+    match find_user(find, local.catch_up(), "no user has this name").await {
+        Ok((user, name)) => LinkAnswer::Resolved { user, name: name.to_string() },
+        Err(refusal) => refusal,
     }
+}
+
+/// Unknown users are looked up again after a quorum read: this replica may be behind.
+async fn find_user<T>(
+    find: impl Fn() -> Option<T>,
+    catch_up: impl Future<Output = bool>,
+    unknown: &str,
+) -> Result<T, LinkAnswer> {
+    if let Some(found) = find() {
+        return Ok(found);
+    }
+    if !catch_up.await {
+        return Err(busy("this cluster has no majority"));
+    }
+    find().ok_or_else(|| refused(LinkReason::NoSuchUser, unknown))
 }
 
 /// The exports after a position. Waits for them if there are none yet.
@@ -327,6 +347,28 @@ mod tests {
     use crate::chat::write::Write;
     use crate::wire::random;
     use crate::wire::record::Table;
+    use std::cell::Cell;
+
+    #[tokio::test]
+    async fn a_user_is_unknown_only_if_a_majority_agrees() {
+        // Whether the user is there before and after the quorum read, and whether that succeeds.
+        let reason = async |before, after, has_majority| {
+            let exists = Cell::new(before);
+            let catch_up = async {
+                exists.set(after);
+                has_majority
+            };
+            match find_user(|| exists.get().then_some(()), catch_up, "").await {
+                Ok(()) => None,
+                Err(LinkAnswer::Refused(refused)) => Some(refused.reason),
+                Err(other) => panic!("{other:?}"),
+            }
+        };
+        assert_eq!(reason(true, true, false).await, None);
+        assert_eq!(reason(false, true, true).await, None);
+        assert_eq!(reason(false, false, true).await, Some(LinkReason::NoSuchUser));
+        assert_eq!(reason(false, false, false).await, Some(LinkReason::Busy));
+    }
 
     #[test]
     fn large_entries_are_sent_in_pages_that_fit() {
