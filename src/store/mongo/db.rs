@@ -58,6 +58,8 @@ pub(super) struct Updated {
     pub refused: usize,
 }
 
+const NO_ANSWER: &str = "it does not answer";
+
 /// The hosts of the URL, without user and password.
 fn host_list(options: &ClientOptions) -> String {
     let hosts: Vec<String> = options.hosts.iter().map(ToString::to_string).collect();
@@ -138,25 +140,23 @@ impl Db {
         T: Send,
     {
         let (start, mut pause, mut failed, mut refused) = (Instant::now(), RETRY_DELAY, 0, None);
+        let mut why = NO_ANSWER.to_owned();
         loop {
             let left = STORE_TIMEOUT.saturating_sub(start.elapsed());
             let answer = timeout(left.min(STORE_ATTEMPT), attempt(failed)).await;
             let mut wait = pause;
-            let why = match answer {
+            match answer {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(DatabaseError::Final(error))) => return Err(error),
                 Ok(Err(DatabaseError::Refused(error))) => {
-                    wait = REFUSED;
-                    let why = error.to_string();
+                    (wait, why) = (REFUSED, error.to_string());
                     refused = Some(error);
-                    why
                 }
-                Ok(Err(DatabaseError::Retry(why))) => {
-                    refused = None;
-                    why
-                }
-                Err(_) => "it does not answer".to_owned(),
-            };
+                Ok(Err(DatabaseError::Retry(reason))) => (refused, why) = (None, reason),
+                // The last attempt may have had only milliseconds, so the earlier reason stays.
+                Err(_) if left < STORE_ATTEMPT => {}
+                Err(_) => why = NO_ANSWER.to_owned(),
+            }
             if start.elapsed() + wait >= STORE_TIMEOUT {
                 if let Some(error) = refused.filter(|_| !self.known.load(Ordering::Relaxed)) {
                     return Err(error);
