@@ -352,7 +352,7 @@ mod tests {
     #[tokio::test]
     async fn a_user_is_unknown_only_if_a_majority_agrees() {
         // Whether the user is there before and after the quorum read, and whether that succeeds.
-        let reason = async |before, after, has_majority| {
+        let reason = async |before: bool, after: bool, has_majority: bool| {
             let exists = Cell::new(before);
             let catch_up = async {
                 exists.set(after);

@@ -132,7 +132,7 @@ fn a_running_cluster_is_backed_up(stores: Stores) {
     assert_eq!((&head["stale"], &head["offline"]), (&false.into(), &false.into()));
     assert_eq!(head["members"].as_array().unwrap().len(), 3);
     talk.ended(SOON);
-    cluster.same_state_on(3);
+    cluster.same_state();
 
     // Without a majority, the server cannot know whether it is up to date.
     cluster.kill(1);
@@ -259,7 +259,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let before = alice.send("bob", &["before 1", "before 2", "before 3"]);
     assert_eq!(said(&hears(&bob, "before 3")), ["before 1", "before 2", "before 3"]);
     alice.send("bob", &["before 4"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     stop(&mut cluster, 3);
     let (file, _) = create(&mut cluster, 3, "cluster.backup", 0);
     cluster.up(3);
@@ -290,7 +290,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
         (voters.count() == 3 && cluster.agreed().is_some()).then_some(())
     });
     assert_eq!(cluster.status_json()["cluster"]["id"], *id);
-    cluster.same_state_on(3);
+    cluster.same_state();
 
     // Alice's next run first sends her outbox: each message once, with a new number.
     let sent = alice.send("bob", &["after 1"]);

@@ -31,7 +31,7 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     alice.register();
     bob.register();
     // The leader assigns clients only to followers that have its log.
-    cluster.same_state_on(3);
+    cluster.same_state();
     let (hears_a, hears_b) = (alice.tail(), bob.tail());
     // Each follower serves one client: the leader assigns clients to followers in turn.
     wait_until(SOON, "a session on each follower and none on the leader", || {

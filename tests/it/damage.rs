@@ -59,7 +59,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
         sent += lines.len();
         let leader = cluster.leader().node_id;
         let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
-        cluster.same_state_on(3);
+        cluster.same_state();
         // The guard file is written within 100 ms of the last append; a clean stop waits for it.
         cluster.signal(victim, "TERM");
         assert!(cluster.node(victim).ended(DETECTION).success(), "{what}: a clean stop");
@@ -83,7 +83,7 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
                 (node.reachable && node.json["voter"] == true).then_some(())
             },
         );
-        assert_eq!(cluster.same_state_on(3).len(), 3, "{what}");
+        assert_eq!(cluster.same_state().len(), 3, "{what}");
     }
     // The majority needs the server that rejoined last, so that server has everything, too.
     assert_eq!(bob.tail().wait_for(sent, Duration::from_secs(20)).len(), sent);
@@ -204,7 +204,7 @@ fn an_emptied_directory_is_refused_and_rejoins() {
         let node = cluster.status().into_iter().find(|node| node.node_id == victim)?;
         (node.reachable && node.json["voter"] == true).then_some(())
     });
-    cluster.same_state_on(3);
+    cluster.same_state();
 }
 
 /// A server that should refuse to run. It is killed on drop in case it does not.

@@ -131,10 +131,7 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
             name => signal(terminal.pid(), name),
         }
         assert_eq!(terminal.ended(END), 0, "{way_out}");
-        // The program's last output may still be on its way.
-        wait_until(END, &format!("{way_out}: the terminal is given back"), || {
-            (!terminal.is_full_screen()).then_some(())
-        });
+        assert!(!terminal.is_full_screen(), "{way_out}: the terminal is given back");
         assert_eq!(dirs(home.path()), [] as [PathBuf; 0], "{way_out}");
         gone(&dir);
     }

@@ -36,7 +36,7 @@ pub(crate) fn change(person: &Person, to: &str, options: &[&str], lines: &[&str]
 /// Stops the servers, and checks that none of them has a deleted text.
 #[track_caller]
 fn has_no_secret(cluster: &mut Cluster) {
-    cluster.same_state_on(cluster.node_ids().len());
+    cluster.same_state();
     for node_id in cluster.node_ids() {
         cluster.signal(node_id, "TERM");
         assert!(cluster.node(node_id).ended(SOON).success());

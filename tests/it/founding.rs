@@ -2,7 +2,6 @@
 
 use crate::harness::{Cluster, LEADER, program, signal, texts, wait_until};
 use crate::support::subnet::Subnet;
-use rustchat::chat::state::FORMAT;
 use rustchat::tls;
 use serde_json::json;
 use std::fs;
@@ -31,9 +30,7 @@ fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
     }
     // The leader records the data directories of connected servers sooner than it raises the
     // format. Without that record, server 3 would accept the emptied ones.
-    wait_until(SOON, "the format is raised", || {
-        cluster.status().iter().all(|node| node.json["format"]["current"] == FORMAT).then_some(())
-    });
+    cluster.newest_format();
     cluster.kill_all();
     for node_id in [1, 2] {
         fs::remove_dir_all(&cluster.node(node_id).data).unwrap();
@@ -199,7 +196,7 @@ fn healthy_data_stay_where_they_are_with_rejoin() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     alice.send("bob", &["before the cut"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     for _ in 0..2 {
         cluster.kill_all();
         for node_id in 1..=3 {

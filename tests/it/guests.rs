@@ -22,15 +22,8 @@ const AUTH: i32 = 77;
 /// A cluster with this name and number of servers, and with a leader.
 fn named(name: &str, servers: u32) -> Cluster {
     let cluster = Cluster::setup().named(name).start(servers);
-    founded(&cluster);
-    cluster
-}
-
-fn founded(cluster: &Cluster) {
     cluster.leader();
-    wait_until(SOON, "it is founded", || {
-        cluster.status_json()["cluster"]["id"].is_string().then_some(())
-    });
+    cluster
 }
 
 /// The administrator of one cluster trusts another one.
@@ -178,7 +171,7 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
     alice.register();
     bob.register();
     // A server that has not applied the trust yet would refuse the guest.
-    west.same_state_on(3);
+    west.same_state();
     let leader = west.leader().node_id;
     let guest = at(&bob, west.address(leader));
     let screen = guest.screen();
@@ -356,7 +349,7 @@ fn a_client_is_a_guest_only_if_home_is_unreachable() {
     // Both clusters answer discovery on the same port, as on one network.
     let east = named("east", 1);
     let west = Cluster::setup().named("west").discovery(east.discovery()).start(1);
-    founded(&west);
+    west.leader();
     trust(&west, &east);
     trust(&east, &west);
     let bob = east.person("bob");

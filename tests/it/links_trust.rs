@@ -16,19 +16,11 @@ fn named(name: &str) -> Cluster {
     Cluster::setup().named(name).start(1)
 }
 
-/// Waits until the cluster has a leader and an ID. Only then can it be found and trusted.
-fn founded(cluster: &Cluster) {
-    cluster.leader();
-    wait_until(SOON, "it is founded", || {
-        cluster.status_json()["cluster"]["id"].is_string().then_some(())
-    });
-}
-
 /// Two clusters of one server each. They are founded, and cannot discover each other.
 fn west_and_east() -> (Cluster, Cluster) {
     let both = (named("west"), named("east"));
-    founded(&both.0);
-    founded(&both.1);
+    both.0.leader();
+    both.1.leader();
     both
 }
 
@@ -111,7 +103,7 @@ fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
 fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
     let (west, east, other) = (named("west"), named("east"), named("east"));
     for cluster in [&west, &east, &other] {
-        founded(cluster);
+        cluster.leader();
     }
     let trust = |code, of: &Cluster, more: &[&str]| {
         let (at, key) = (of.address(1).to_string(), of.fingerprint());
@@ -143,8 +135,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
 fn in_one_network(n: u32, more: impl Fn(Setup) -> Setup) -> (Cluster, Cluster) {
     let west = more(Cluster::setup().named("west")).start(n);
     let east = more(Cluster::setup().named("east").discovery(west.discovery())).start(1);
-    founded(&west);
-    founded(&east);
+    west.leader();
+    east.leader();
     (west, east)
 }
 

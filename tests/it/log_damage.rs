@@ -4,7 +4,6 @@
 use crate::harness::{Cluster, Raw, copy, wait_until};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::DeviceId;
-use rustchat::chat::state::FORMAT;
 use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -148,9 +147,7 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
     let victim = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let data = cluster.node(victim).data.clone();
     // The log must not grow after the copy, or the second harmless case would be a rollback.
-    wait_until(DETECTION, "the format is raised", || {
-        cluster.status().iter().all(|node| node.json["format"]["current"] == FORMAT).then_some(())
-    });
+    cluster.newest_format();
     fill(&cluster, victim, &data);
     let whole = cluster.same_state();
     // The guard file is written within 100 ms of the last append; a clean stop waits for it.

@@ -68,7 +68,7 @@ fn a_server_resumes_on_an_empty_machine() {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     let mut sent = alice.send("bob", &["one", "two"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     let all = cluster.node_ids();
     for (end, machine) in [("TERM", "second"), ("KILL", "third")] {
         let before: Vec<_> =
@@ -115,7 +115,7 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
     let mut sent = Vec::new();
     for (what, lose) in losses {
         sent.extend(alice.send("bob", &["before", what]));
-        cluster.same_state_on(3);
+        cluster.same_state();
         let documents = Documents::of(cluster.node(1));
         let old = founded(&documents);
         cluster.signal(1, "TERM");
@@ -143,7 +143,7 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
         assert_ne!(new.get("raft_id"), old.get("raft_id"), "{what}");
         assert_ne!(new.get("incarnation"), old.get("incarnation"), "{what}");
         assert_eq!(new.get("cluster"), old.get("cluster"), "{what}");
-        assert_eq!(cluster.same_state_on(3).len(), 3, "{what}");
+        assert_eq!(cluster.same_state().len(), 3, "{what}");
         let there = || (documents.find("messages", doc! {}).len() == sent.len()).then_some(());
         wait_until(SOON, "the messages are there again", there);
 

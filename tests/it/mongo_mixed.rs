@@ -40,7 +40,7 @@ fn each_kind_of_server_leads_in_turn() {
         }
     }
     assert_eq!(tail.wait_for(sent.len(), SOON), sent, "each once, in order");
-    cluster.same_state_on(3);
+    cluster.same_state();
     assert_eq!(tail.end(), sent, "nothing came twice");
 }
 
@@ -73,7 +73,7 @@ fn snapshots_go_from_each_kind_of_server_to_the_other() {
     assert_eq!(bob.tail().wait_for(sent.len(), SOON), sent, "each once, in order");
     cluster.up(FILES[0]);
     with_all(&cluster);
-    cluster.same_state_on(3);
+    cluster.same_state();
 }
 
 /// Waits until `count` servers answer and agree on a leader.
@@ -130,5 +130,5 @@ fn catch_up(
         now[before..].iter().any(|line| line["seat"] == to).then_some(())
     });
     assert_eq!(with_all(cluster), from);
-    assert_eq!(cluster.same_state_on(3).len(), 3, "a snapshot from {from} to {to}");
+    assert_eq!(cluster.same_state().len(), 3, "a snapshot from {from} to {to}");
 }

@@ -105,7 +105,7 @@ fn a_server_whose_log_is_gone_catches_up_by_snapshot(stores: Stores) {
         let node = cluster.status().into_iter().find(|node| node.node_id == away)?;
         (node.applied >= taken).then_some(())
     });
-    cluster.same_state_on(3);
+    cluster.same_state();
     // With another server down, it serves what it has received.
     cluster.kill(leader);
     cluster.leader();

@@ -130,7 +130,7 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     let bob = cluster.person("bob");
     bob.register();
     // Servers 1 and 2 must both have data of the first generation.
-    cluster.same_state_on(3);
+    cluster.same_state();
     let mut alice = Raw::connect(cluster.address(3), DeviceId([7; 16]));
     alice.register("alice", "the password of alice");
     alice.resume(Vec::new());
@@ -197,7 +197,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
     alice.send("bob", &["one"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     let busy = cluster.home().join("busy.plan");
     let words = ["recover", "plan", "--out", busy.to_str().unwrap()];
     let said = ends(&cluster.node(1).tool(&words), REFUSED);
@@ -231,7 +231,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     cluster.leader();
     wait_for_voters(&cluster, 3);
     alice.send("bob", &["four"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     cluster.kill_all();
     let said = recover(&mut cluster, behind, &less, &id, REFUSED);
     assert!(said.contains("has changed since the plan was made"), "{said}");
@@ -250,7 +250,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let live = dave.tail();
     alice.send("dave", &["kept 4"]);
     live.wait_for(1, SOON);
-    cluster.same_state_on(3);
+    cluster.same_state();
     // Messages that two servers acknowledge without the third are lost with them.
     cluster.kill(3);
     cluster.leader();
@@ -294,7 +294,7 @@ fn two_servers_that_were_recovered_by_mistake_refuse_each_other() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
     cluster.person("alice").send("alice", &["a note"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     cluster.kill_all();
     for node_id in [1, 3] {
         let file = plan(&mut cluster, node_id, &format!("n{node_id}.plan"));

@@ -52,7 +52,7 @@ pub fn connect(cluster: &Cluster, node_id: u32, device: u8, features: u64) -> Ra
         events_after: None,
     });
     wait_until(SOON, &format!("server {node_id} says welcome"), || {
-        // It may not listen yet, although the others have a leader.
+        // It may not listen yet.
         let stream = TcpStream::connect(cluster.address(node_id)).ok()?;
         let mut raw = Raw::over(stream, device).ok()?;
         raw.send(&hello);

@@ -9,14 +9,7 @@ const SOON: Duration = Duration::from_secs(20);
 fn quit(mut terminal: Terminal) {
     terminal.keys("/quit\r");
     assert_eq!(terminal.ended(SOON), 0);
-    is_restored(&terminal, "/quit");
-}
-
-/// The terminal may get a program's last output after the program has ended.
-#[track_caller]
-fn is_restored(terminal: &Terminal, cause: &str) {
-    let what = format!("the terminal is restored after {cause}");
-    wait_until(SOON, &what, || (!terminal.is_full_screen()).then_some(()));
+    assert!(!terminal.is_full_screen(), "{}", terminal.text());
 }
 
 /// The line of the screen that contains `text`.
@@ -120,7 +113,7 @@ fn the_terminal_is_restored_on_every_exit() {
         assert!(screen.is_full_screen());
         signal(screen.pid(), name);
         assert_eq!(screen.ended(SOON), 0, "{name}");
-        is_restored(&screen, name);
+        assert!(!screen.is_full_screen(), "{name}: {}", screen.text());
     }
     let mut screen = alice.screen();
     screen.wait_for(SOON, "alice@n1");
@@ -131,7 +124,7 @@ fn the_terminal_is_restored_on_every_exit() {
     screen.wait_for(SOON, "alice@n1");
     screen.keys("\x03\x03");
     assert_eq!(screen.ended(SOON), 0, "two Ctrl+C");
-    is_restored(&screen, "two Ctrl+C");
+    assert!(!screen.is_full_screen());
 }
 
 #[test]

@@ -53,8 +53,6 @@ fn words_are_found_by_those_who_may_read_them(stores: Stores) {
     check();
     cluster.kill_all();
     cluster.start_all();
-    // The first server takes the admin command below, and refuses it while it starts.
-    cluster.same_state_on(3);
     cluster.leader();
     check();
     // A user who is removed finds nothing there any more.

@@ -38,7 +38,7 @@ fn a_stream_over_slow_disks_arrives_once_and_shares_its_syncs() {
     assert_eq!(carried, (Some(MESSAGES), Some(MESSAGES)), "{report}");
 
     // The stream needs only a majority, so one server may sync it after the report.
-    cluster.same_state_on(3);
+    cluster.same_state();
     for (node_id, before) in before {
         let n = syncs_of(node_id) - before;
         assert!(0 < n && n * PER_SYNC < MESSAGES, "{n} syncs of server {node_id}");

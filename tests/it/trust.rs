@@ -133,7 +133,6 @@ fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
             .as_array()
             .is_some_and(|all| all.contains(&json!("cert_expiring")))
     };
-    // The other two may have elected the leader before this server has started.
     wait_until(SOON, "the expiry is reported", || is_expiring(&cluster).then_some(()));
     let pid = cluster.node(2).pid();
     cluster.done(&["keys", "node", "2", "--renew"]);

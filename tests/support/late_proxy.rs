@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::io::Write;
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 /// The port of the proxy, which has an address of its own.
@@ -66,6 +66,8 @@ struct ProxyShared {
     target: SocketAddr,
     ended: AtomicBool,
     state: Mutex<ProxyState>,
+    /// Held for reading while late writes are chosen and delivered.
+    delivering: RwLock<()>,
 }
 
 impl ProxyShared {
@@ -112,7 +114,12 @@ impl LateProxy {
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         let ended = AtomicBool::new(false);
-        let shared = Arc::new(ProxyShared { target, ended, state: Mutex::default() });
+        let shared = Arc::new(ProxyShared {
+            target,
+            ended,
+            state: Mutex::default(),
+            delivering: RwLock::default(),
+        });
         let keeper = Arc::clone(&shared);
         std::thread::spawn(move || {
             while !keeper.ended.load(Ordering::Relaxed) {
@@ -141,9 +148,10 @@ impl LateProxy {
         self.shared.state().chance = Some(StdRng::seed_from_u64(seed));
     }
 
-    /// The connection works again. Writes from before may still arrive.
+    /// The connection works again. Waits for the late writes that are on their way.
     pub fn calm(&self) {
         self.shared.state().chance = None;
+        drop(self.shared.delivering.write());
     }
 
     /// Keeps a copy of every write from now on.
@@ -248,6 +256,7 @@ impl Link {
 
     /// Decides what happens to a write, and first delivers some of the earlier ones.
     fn fate(&self, asked: &[u8]) -> WriteFault {
+        let _delivering = self.shared.delivering.read();
         let (fate, late) = {
             let mut state = self.shared.state();
             let ProxyState { chance, kept, keeps, .. } = &mut *state;

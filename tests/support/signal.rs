@@ -21,6 +21,11 @@ pub fn alive(pid: u32) -> bool {
     thread_states(pid).any(|state| !matches!(state, 'Z' | 'X'))
 }
 
+/// Whether a process has been stopped by a signal.
+pub fn is_stopped(pid: u32) -> bool {
+    thread_states(pid).any(|state| state == 'T')
+}
+
 /// The state of each thread of a process: `R` for running, `S` for sleeping, `Z` for ended, …
 fn thread_states(pid: u32) -> impl Iterator<Item = char> {
     read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten().filter_map(|thread| {

@@ -11,7 +11,7 @@ const WATCH: Duration = Duration::from_millis(250);
 
 /// Deadlines are meant for a quiet machine. A busy one, or a slow database, gets this many times as
 /// long: a test that passes does not wait for it.
-const SLOWDOWN: u32 = 3;
+pub const SLOWDOWN: u32 = 3;
 
 /// Calls `look` until it returns something. After the deadline, the test fails with `what`.
 #[track_caller]

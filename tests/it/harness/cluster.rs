@@ -8,6 +8,7 @@ use super::proxy::Proxies;
 use super::stores::Stores;
 use crate::support::subnet::Subnet;
 use crate::support::wait::wait_until;
+use rustchat::chat::state::FORMAT;
 use rustchat::client::security::Security;
 use rustchat::client::status::status;
 use rustchat::tls;
@@ -30,8 +31,6 @@ const ADMIN: u16 = 7301;
 /// Deadline for an election and for all servers to report its result. A majority needs 1.6 s, but a
 /// busy machine and its database are slower.
 pub const LEADER: Duration = Duration::from_secs(20);
-/// A cluster with a leader is founded well within this time.
-const FOUNDED: Duration = Duration::from_secs(20);
 /// Lines of a server's log that a failing test prints.
 const LOG_LINES: usize = 60;
 
@@ -340,8 +339,8 @@ impl Cluster {
     #[track_caller]
     pub fn trusts(&self, address: SocketAddr, key: &str) {
         let address = address.to_string();
-        // A cluster is founded a moment after it has elected a leader.
-        wait_until(FOUNDED, "the other cluster can be trusted", || {
+        // The other cluster may not be founded yet.
+        wait_until(LEADER, "the other cluster can be trusted", || {
             let output = self.rustchat(&["link", "trust", &address, "--fingerprint", key]);
             match output.status.code() {
                 Some(0) => Some(()),
@@ -385,7 +384,9 @@ impl Cluster {
     /// The output of `rustchat status --json`.
     pub fn status_json(&self) -> Value {
         let mut command = self.program();
-        command.args(["status", "--json", "--timeout", "1s"]);
+        // A stopped server takes the whole time.
+        let timeout = if self.nodes.values().any(Node::is_stopped) { "1s" } else { "5s" };
+        command.args(["status", "--json", "--timeout", timeout]);
         for node_id in self.nodes.keys() {
             command.arg("--node").arg(self.address(*node_id).to_string());
         }
@@ -414,11 +415,7 @@ impl Cluster {
 
     /// The status of every server, sorted by node ID.
     pub fn status(&self) -> Vec<NodeStatus> {
-        let json = self.status_json();
-        let nodes = json["nodes"].as_array().unwrap_or_else(|| panic!("no nodes in {json}"));
-        let mut all: Vec<_> = nodes.iter().map(NodeStatus::read).collect();
-        all.sort_by_key(|node| node.node_id);
-        all
+        NodeStatus::all(&self.status_json())
     }
 
     /// The leader that all running servers agree on, if any.
@@ -435,10 +432,12 @@ impl Cluster {
         });
     }
 
-    /// The leader that the running ones among these servers agree on, if any.
+    /// The leader that the running ones among these servers agree on, if the cluster is founded.
     pub fn agreed_among(&self, node_ids: &[u32]) -> Option<NodeStatus> {
-        let mut all = self.status();
-        all.retain(|node| node.reachable && node_ids.contains(&node.node_id));
+        let json = self.status_json();
+        // A cluster is founded a moment after it has elected a leader.
+        json["cluster"]["id"].as_str()?;
+        let all = self.answers(node_ids, NodeStatus::all(&json))?;
         let leader = all.iter().find(|node| node.role == "leader")?;
         let agree = all.iter().all(|node| {
             node.term == leader.term && (node.role == "leader") == (node.node_id == leader.node_id)
@@ -456,10 +455,17 @@ impl Cluster {
     /// require.
     #[track_caller]
     pub fn healthy(&self) -> NodeStatus {
-        wait_until(LEADER, "all is well", || {
-            (self.status_json()["verdict"] == "healthy").then_some(())
-        });
+        wait_until(LEADER, "all is well", || self.well());
         self.leader()
+    }
+
+    /// Waits until all servers have raised the format of their state to the newest.
+    #[track_caller]
+    pub fn newest_format(&self) {
+        let is_raised = |node: &NodeStatus| node.json["format"]["current"] == FORMAT;
+        wait_until(LEADER, "the format is raised", || {
+            self.status().iter().all(is_raised).then_some(())
+        });
     }
 
     /// Waits for a leader that these servers agree on.
@@ -471,19 +477,22 @@ impl Cluster {
     /// Waits until all running servers have applied the same entries and have the same state.
     #[track_caller]
     pub fn same_state(&self) -> Vec<NodeStatus> {
-        self.same_state_on(1)
-    }
-
-    /// The same, once at least `count` servers answer.
-    #[track_caller]
-    pub fn same_state_on(&self, count: usize) -> Vec<NodeStatus> {
-        let what = format!("at least {count} servers answer, and have the same state");
-        wait_until(Duration::from_secs(20), &what, || {
-            let all: Vec<_> = self.status().into_iter().filter(|node| node.reachable).collect();
+        wait_until(Duration::from_secs(20), "all servers answer, and have the same state", || {
+            let all = self.answers(&self.node_ids(), self.status())?;
             let key = |node: &NodeStatus| (node.applied, node.json["hash"].to_string());
-            let same = all.len() >= count && all.windows(2).all(|two| key(&two[0]) == key(&two[1]));
+            let same = all.windows(2).all(|two| key(&two[0]) == key(&two[1]));
             (same && all.iter().all(|node| node.json["hash"].is_string())).then_some(all)
         })
+    }
+
+    /// The statuses of these servers, once all that are started and not stopped answer.
+    fn answers(&self, node_ids: &[u32], mut all: Vec<NodeStatus>) -> Option<Vec<NodeStatus>> {
+        all.retain(|node| node.reachable && node_ids.contains(&node.node_id));
+        let is_missing = |node_id: &u32| {
+            let node = &self.nodes[node_id];
+            node.is_started() && !node.is_stopped() && all.iter().all(|it| it.node_id != *node_id)
+        };
+        (!all.is_empty() && !node_ids.iter().any(is_missing)).then_some(all)
     }
 
     fn print_logs(&self) {
@@ -507,6 +516,13 @@ fn make_keys(home: &std::path::Path, name: &str, n: u32) {
 }
 
 impl NodeStatus {
+    fn all(json: &Value) -> Vec<Self> {
+        let nodes = json["nodes"].as_array().unwrap_or_else(|| panic!("no nodes in {json}"));
+        let mut all: Vec<_> = nodes.iter().map(Self::read).collect();
+        all.sort_by_key(|node| node.node_id);
+        all
+    }
+
     fn read(json: &Value) -> Self {
         let number = |key: &str| json[key].as_u64().unwrap_or(0);
         Self {

@@ -1,5 +1,6 @@
 //! One server: a real `rustchat serve` process, its files and its signals.
 
+use crate::support::signal::is_stopped;
 use std::fs::{File, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
@@ -115,6 +116,11 @@ impl Node {
     /// Whether the server was started, and neither killed nor awaited since.
     pub fn is_started(&self) -> bool {
         self.child.is_some()
+    }
+
+    /// Whether the server has been stopped with SIGSTOP.
+    pub fn is_stopped(&self) -> bool {
+        self.child.as_ref().is_some_and(|child| is_stopped(child.id()))
     }
 
     /// The URL of the server's database, if it has one.

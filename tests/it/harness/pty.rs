@@ -1,11 +1,12 @@
 //! Runs the program in a terminal emulator, and reads the screen.
 
-use crate::support::wait::wait_until;
+use crate::support::wait::{SLOWDOWN, wait_until};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use std::ffi::OsStr;
 use std::io::{Read, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Variables that describe the desktop and the terminal of whoever runs the tests.
@@ -28,6 +29,7 @@ pub struct Terminal {
     screen: Arc<Mutex<vt100::Parser>>,
     written: Arc<Mutex<Vec<u8>>>,
     master: Box<dyn MasterPty + Send>,
+    reader: JoinHandle<()>,
 }
 
 impl Terminal {
@@ -80,7 +82,7 @@ impl Terminal {
         let (sink, mut output) = (Arc::clone(&screen), pair.master.try_clone_reader().unwrap());
         let written = Arc::new(Mutex::new(Vec::new()));
         let copy = Arc::clone(&written);
-        std::thread::spawn(move || {
+        let reader = std::thread::spawn(move || {
             let mut bytes = [0; 4096];
             let mut rest = Vec::new();
             while let Ok(count @ 1..) = output.read(&mut bytes) {
@@ -90,7 +92,7 @@ impl Terminal {
             }
         });
         let input = pair.master.take_writer().unwrap();
-        Self { child, input, screen, written, master: pair.master }
+        Self { child, input, screen, written, master: pair.master, reader }
     }
 
     /// The text on the screen.
@@ -125,7 +127,7 @@ impl Terminal {
     /// Waits until the screen shows `part`.
     #[track_caller]
     pub fn wait_for(&self, deadline: Duration, part: &str) {
-        let start = std::time::Instant::now();
+        let (start, deadline) = (std::time::Instant::now(), deadline * SLOWDOWN);
         while start.elapsed() < deadline && !self.text().contains(part) {
             std::thread::park_timeout(Duration::from_millis(20));
         }
@@ -150,11 +152,11 @@ impl Terminal {
         self.child.process_id().unwrap()
     }
 
-    /// Waits until the program ends, and returns its exit code.
+    /// Waits until the program has ended and all its output is shown. Returns its exit code.
     #[track_caller]
     pub fn ended(&mut self, deadline: Duration) -> u32 {
-        wait_until(deadline, "the program in the terminal ends", || self.child.try_wait().unwrap())
-            .exit_code()
+        let ended = || self.child.try_wait().unwrap().filter(|_| self.reader.is_finished());
+        wait_until(deadline, "the program in the terminal ends", ended).exit_code()
     }
 }
 

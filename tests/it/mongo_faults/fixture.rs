@@ -72,7 +72,6 @@ impl Servers {
         }
         let cluster = setup.start(3);
         // A server that has not opened its database yet would exit at a fault, instead of waiting.
-        cluster.same_state_on(3);
         cluster.leader();
         Self { cluster, ways, databases }
     }
@@ -141,7 +140,7 @@ impl Servers {
         for node_id in self.cluster.node_ids() {
             self.comes_back(node_id);
         }
-        self.cluster.same_state_on(3);
+        self.cluster.same_state();
         let sent: Vec<_> =
             sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
         for node_id in self.cluster.node_ids() {

@@ -38,7 +38,7 @@ fn delayed_database_writes_are_invisible_to_users() {
     lines.iter().for_each(|line| line.slow(Some(SLOW)));
     cluster.start_all();
     cluster.leader();
-    cluster.same_state_on(3);
+    cluster.same_state();
     let sent: Vec<_> =
         sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
     for uri in &databases {

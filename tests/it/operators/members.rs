@@ -33,7 +33,7 @@ fn a_fourth_server_is_added_promoted_and_removed() {
         output.status.success().then(|| crate::harness::texts(&output).0)
     });
     assert!(said.contains("server 4 votes: 4 voters, 3 needed, 4 up"), "{said}");
-    let state = cluster.same_state_on(4);
+    let state = cluster.same_state();
     assert_eq!(state.len(), 4);
     wait_until(SOON, "all is well with four", || {
         cluster.well().filter(|json| json["quorum"]["voters"] == 4)

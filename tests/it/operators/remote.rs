@@ -3,7 +3,7 @@
 use super::get;
 use crate::harness::{Cluster, PROGRAM, Person, Raw, Terminal, program, texts, wait_until};
 use bytes::Bytes;
-use rustchat::chat::ids::{ClusterId, DeviceId};
+use rustchat::chat::ids::DeviceId;
 use rustchat::chat::refusal::Refusal;
 use rustchat::wire::VERSION;
 use rustchat::wire::message::{ClientMsg, Credentials, Hello, Purpose, ServerMsg};
@@ -168,9 +168,6 @@ fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
 fn a_flood_of_false_servers_is_refused_and_counted_across_a_restart() {
     let mut cluster = Cluster::start(1);
     cluster.healthy();
-    wait_until(SOON, "the cluster is founded", || {
-        cluster.status_of(1).filter(|status| status.cluster != ClusterId::default())
-    });
     for _ in 0..50 {
         let mut raw = Raw::open(cluster.address(1), DeviceId([1; 16]));
         raw.send(&ClientMsg::Hello(Hello {

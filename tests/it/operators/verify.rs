@@ -100,7 +100,7 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
     cluster.healthy();
     cluster.person("bob").register();
     cluster.person("alice").send("bob", &["pay 10"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     tamper(&mut cluster, 3, async |store| {
         let checkpoint = store.checkpoint();
         let upto = checkpoint.applied.unwrap().index;

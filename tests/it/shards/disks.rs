@@ -18,7 +18,7 @@ pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
             map.up().all(|one| has_dropped(&cluster.log(one.node_id), map.version, one.held));
         is_done.then_some(map)
     });
-    cluster.same_state_on(cluster.running().len());
+    cluster.same_state();
     for (node_id, stored) in cluster.stop_and_dump_all() {
         let held = map.server(node_id).unwrap().held;
         assert_complete(node_id, &stored, held, history);

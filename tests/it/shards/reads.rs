@@ -232,7 +232,7 @@ fn the_messages_of_a_user_are_exported_and_deleted_on_all_holders() {
     History::fill(&cluster, 16, 2);
     assert_eq!(cluster.done(&["user", "export", "alice"]).matches("message 00").count(), 32);
     cluster.done(&["user", "delete", "alice", "--messages", "--yes"]);
-    cluster.same_state_on(3);
+    cluster.same_state();
     for stored in cluster.stop_and_dump_all().values() {
         assert!(!stored.is_empty() && stored.values().all(|text| !text.contains("message 00")));
     }

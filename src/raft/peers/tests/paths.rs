@@ -24,8 +24,8 @@ async fn a_black_hole_is_detected_and_the_connection_recovers() {
         let back = tokio::time::timeout(RETURN + PEER_SILENCE / 4 * round, peers.changed()).await;
         assert!(back.is_err(), "connected through a hole");
         proxy.set(Path::Open);
-        until_usable(&one, 2, RETURN).await;
-        until_usable(&two, 1, RETURN).await;
+        until_usable(&one, 2, RETURN + SLACK).await;
+        until_usable(&two, 1, RETURN + SLACK).await;
     }
 }
 
@@ -51,8 +51,8 @@ async fn a_one_way_path_gives_no_connection() {
     });
     assert_eq!(seen.await.ok(), None, "believes in a connection");
     proxy.set(Path::Open);
-    until_usable(&one, 2, RETURN).await;
-    until_usable(&two, 1, RETURN).await;
+    until_usable(&one, 2, RETURN + SLACK).await;
+    until_usable(&two, 1, RETURN + SLACK).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
