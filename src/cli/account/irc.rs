@@ -8,7 +8,7 @@ use crate::chat::refusal::Refusal;
 use crate::chat::tokens::LABEL_BYTES;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::{Client, ClientError};
+use crate::client::Client;
 use crate::irc::token::DeviceToken;
 use crate::wire::message::NewToken;
 use serde_json::{Value, json};
@@ -53,13 +53,7 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printe
     }
     let token = DeviceToken::new(rand::random(), rand::random());
     let (device, token_hash) = (token.device, *blake3::hash(&token.secret).as_bytes());
-    let new = NewToken { device, token_hash, label: name.to_owned(), no_replay };
-    client.add_token(new).await.map_err(|error| match error {
-        ClientError::Refused(Refusal::NotAllowed) => {
-            Failure::text(Kind::Refused, "a token cannot create tokens: log in with a password")
-        }
-        other => other.into(),
-    })?;
+    client.add_token(NewToken { device, token_hash, label: name.to_owned(), no_replay }).await?;
     let settings = Settings { access: &access, user, token: &token.text() };
     let document = json!({
         "device": device.to_string(),

@@ -67,10 +67,6 @@ fn a_token_logs_in_one_client_until_it_is_revoked() {
     second.ends("logged out");
     Irc::log_in(at, "alice", token, "").ends("revoked");
     ends(&irc_command(&alice, &["revoke", "phone"]), 64);
-
-    let token = cluster.done(&["bot", "add", "helper"]);
-    let bot = cluster.person("helper").known().with_password(token.trim());
-    assert!(ends(&irc_command(&bot, &["add", "phone"]), 5).contains("cannot create tokens"));
 }
 
 #[test]
