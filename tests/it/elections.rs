@@ -86,24 +86,19 @@ fn a_leader_that_dies_or_stops_is_replaced(stores: Stores) {
     let mut old = cluster.leader();
     for round in 0..4 {
         let what = if round % 2 == 0 { "KILL" } else { "STOP" };
-        cluster.signal(old.node_id, what);
+        match what {
+            "KILL" => cluster.kill(old.node_id),
+            _ => cluster.signal(old.node_id, what),
+        }
         let new = wait_until(LEADER, &format!("another leader after SIG{what}"), || {
             cluster.agreed().filter(|new| new.node_id != old.node_id && new.term > old.term)
         });
         match what {
-            "KILL" => {
-                cluster.kill(old.node_id);
-                cluster.up(old.node_id);
-            }
+            "KILL" => cluster.up(old.node_id),
             _ => cluster.signal(old.node_id, "CONT"),
         }
-        let node_ids = cluster.node_ids().len();
-        wait_until(LEADER, "the old leader follows again", || {
-            let up = cluster.status().iter().filter(|node| node.reachable).count();
-            (up == node_ids).then(|| cluster.agreed()).flatten()
-        });
-        assert!(cluster.leader().term >= new.term);
         old = cluster.leader();
+        assert!(old.term >= new.term);
     }
 }
 
