@@ -1,7 +1,7 @@
 //! One server with MongoDB and two with data directories. Either kind can lead, and can catch up
 //! from the other.
 
-use crate::harness::{Cluster, LEADER, Person, PrintedMessage, Stores, wait_until};
+use crate::harness::{Cluster, Person, PrintedMessage, Stores, wait_until};
 use std::time::Duration;
 
 /// The server with MongoDB.
@@ -33,10 +33,10 @@ fn each_kind_of_server_leads_in_turn() {
             make_lead(&mut cluster, node_id, &alice, &mut sent);
             sent.extend(alice.send("bob", &[&format!("server {node_id} leads")]));
             cluster.kill(node_id);
-            wait_until(LEADER, "another one leads", || cluster.agreed());
+            cluster.leader();
             sent.extend(alice.send("bob", &[&format!("server {node_id} has died")]));
             cluster.up(node_id);
-            with_all(&cluster);
+            cluster.leader();
         }
     }
     assert_eq!(tail.wait_for(sent.len(), SOON), sent, "each once, in order");
@@ -72,21 +72,8 @@ fn snapshots_go_from_each_kind_of_server_to_the_other() {
     cluster.leader();
     assert_eq!(bob.tail().wait_for(sent.len(), SOON), sent, "each once, in order");
     cluster.up(FILES[0]);
-    with_all(&cluster);
+    cluster.leader();
     cluster.same_state();
-}
-
-/// Waits until `count` servers answer and agree on a leader.
-fn with(cluster: &Cluster, count: usize) -> u32 {
-    let leader = wait_until(LEADER, &format!("{count} servers agree on a leader"), || {
-        let up = cluster.status().iter().filter(|node| node.reachable).count();
-        cluster.agreed().filter(|_| up == count)
-    });
-    leader.node_id
-}
-
-fn with_all(cluster: &Cluster) -> u32 {
-    with(cluster, cluster.node_ids().len())
 }
 
 /// Makes `node_id` the leader. All three servers are up before and after. Another server misses a
@@ -95,15 +82,15 @@ fn with_all(cluster: &Cluster) -> u32 {
 fn make_lead(cluster: &mut Cluster, node_id: u32, alice: &Person, sent: &mut Vec<PrintedMessage>) {
     let others: Vec<_> = cluster.node_ids().into_iter().filter(|other| *other != node_id).collect();
     cluster.kill(others[0]);
-    with(cluster, 2);
+    cluster.leader();
     sent.extend(alice.send("bob", &["not for all"]));
     cluster.kill(others[1]);
     cluster.up(others[0]);
-    assert_eq!(with(cluster, 2), node_id, "the server with the message leads");
+    assert_eq!(cluster.leader().node_id, node_id, "the server with the message leads");
     // Two restarted servers that have not heard the leader yet could elect another one.
     sent.extend(alice.send("bob", &["for these two"]));
     cluster.up(others[1]);
-    assert_eq!(with_all(cluster), node_id);
+    assert_eq!(cluster.leader().node_id, node_id);
 }
 
 /// While `to` is down, it misses so much that the leader `from` has to send it a snapshot.
@@ -129,6 +116,6 @@ fn catch_up(
         let now = cluster.logged(from, "sending a snapshot");
         now[before..].iter().any(|line| line["seat"] == to).then_some(())
     });
-    assert_eq!(with_all(cluster), from);
+    assert_eq!(cluster.leader().node_id, from);
     assert_eq!(cluster.same_state().len(), 3, "a snapshot from {from} to {to}");
 }

@@ -208,6 +208,9 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
     let mut keeper = Command::new("sh");
     keeper.args(["-c", KEEPER, "sh"]).arg(&log);
     keeper.arg(if remove { home } else { Path::new("") });
+    // Collections are created under one lock, and all tests wait while its holder has no processor.
+    // Without the permission, `nice` only warns.
+    keeper.args(["nice", "-n", "-10"]);
     // Writes stall while a fifth of the cache is dirty, and hundreds of databases share it.
     keeper.args(["mongod", "--nounixsocket", "--wiredTigerCacheSizeGB", "2"]);
     // A checkpoint of that many tables blocks new collections for seconds. The journal suffices.
