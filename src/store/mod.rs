@@ -70,6 +70,18 @@ pub enum StoreError {
     Unavailable(String),
 }
 
+impl Clone for StoreError {
+    /// An I/O error keeps only its kind and text.
+    fn clone(&self) -> Self {
+        match self {
+            Self::Io(error) => Self::Io(std::io::Error::new(error.kind(), error.to_string())),
+            Self::Corrupt(text) => Self::Corrupt(text.clone()),
+            Self::NotOurs(text) => Self::NotOurs(text.clone()),
+            Self::Unavailable(text) => Self::Unavailable(text.clone()),
+        }
+    }
+}
+
 impl From<std::io::Error> for StoreError {
     fn from(error: std::io::Error) -> Self {
         Self::Io(error)

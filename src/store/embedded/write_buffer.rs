@@ -68,7 +68,7 @@ impl BufferInner {
     /// Returns the error of the first failed write, or an error if the store is closed.
     fn check(&self) -> Result<(), StoreError> {
         match &self.error {
-            Some(error) => Err(clone_error(error)),
+            Some(error) => Err(error.clone()),
             None if self.ended => Err(StoreError::Io(io::Error::other("the store is closed"))),
             None => Ok(()),
         }
@@ -255,15 +255,6 @@ impl WriteBuffer {
         });
         // For equal keys `max_by` returns the last one, which is from the newer layer.
         lasts.max_by(|(a, _), (b, _)| a.cmp(b))
-    }
-}
-
-fn clone_error(error: &StoreError) -> StoreError {
-    match error {
-        StoreError::Io(error) => StoreError::Io(io::Error::new(error.kind(), error.to_string())),
-        StoreError::Corrupt(text) => StoreError::Corrupt(text.clone()),
-        StoreError::NotOurs(text) => StoreError::NotOurs(text.clone()),
-        StoreError::Unavailable(text) => StoreError::Unavailable(text.clone()),
     }
 }
 

@@ -21,17 +21,6 @@ pub(super) struct FatalError {
     first: Arc<watch::Sender<Option<StoreError>>>,
 }
 
-pub(super) fn clone_error(error: &StoreError) -> StoreError {
-    match error {
-        StoreError::Io(error) => {
-            StoreError::Io(std::io::Error::new(error.kind(), error.to_string()))
-        }
-        StoreError::Corrupt(text) => StoreError::Corrupt(text.clone()),
-        StoreError::NotOurs(text) => StoreError::NotOurs(text.clone()),
-        StoreError::Unavailable(text) => StoreError::Unavailable(text.clone()),
-    }
-}
-
 impl FatalError {
     pub(super) fn new() -> Self {
         Self { first: Arc::new(watch::Sender::new(None)) }
@@ -43,7 +32,7 @@ impl FatalError {
             let is_first = first.is_none();
             if is_first {
                 tracing::error!(%error, "the store has stopped");
-                *first = Some(clone_error(&error));
+                *first = Some(error.clone());
             }
             is_first
         });
@@ -52,13 +41,13 @@ impl FatalError {
 
     /// Returns the first error, if there was one.
     pub(super) fn check(&self) -> Result<(), StoreError> {
-        self.first.borrow().as_ref().map_or(Ok(()), |error| Err(clone_error(error)))
+        self.first.borrow().clone().map_or(Ok(()), Err)
     }
 
     pub(super) async fn wait(&self) -> StoreError {
         let mut seen = self.first.subscribe();
         match seen.wait_for(Option::is_some).await {
-            Ok(first) => first.as_ref().map_or_else(closed_error, clone_error),
+            Ok(first) => first.clone().unwrap_or_else(closed_error),
             Err(_) => closed_error(),
         }
     }

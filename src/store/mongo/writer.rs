@@ -81,7 +81,7 @@ impl Writer {
         for call in calls {
             call(match &result {
                 Ok(()) => Ok(()),
-                Err(error) => Err(lease::clone_error(error)),
+                Err(error) => Err(error.clone()),
             });
         }
     }
