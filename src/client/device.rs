@@ -449,6 +449,11 @@ impl Device {
         self.delete_on_release = delete_on_release;
     }
 
+    #[deprecated(since = "0.2.0", note = "renamed to `set_delete_on_release`")]
+    pub const fn doom(&mut self, doomed: bool) {
+        self.set_delete_on_release(doomed);
+    }
+
     /// Why the directory could not be deleted, if that failed.
     #[must_use]
     pub const fn left(&self) -> Option<&io::Error> {
