@@ -187,7 +187,8 @@ async fn find_user<T>(
     if let Some(found) = find() {
         return Ok(found);
     }
-    if !catch_up.await {
+    // Answers before the other cluster stops waiting.
+    if !timeout(limits::LINK_ANSWER / 2, catch_up).await.unwrap_or(false) {
         return Err(busy("this cluster has no majority"));
     }
     find().ok_or_else(|| refused(LinkReason::NoSuchUser, unknown))
