@@ -262,7 +262,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the servers of {{ $labels.job }} differ in the setting copies"
-          action: "set the same on all; the highest counts"
+          action: "set the same on all; the highest applies"
 
       - alert: RustchatNoCapacity
         expr: max by (job) (rustchat_shard_capacity) == 0

@@ -545,7 +545,7 @@ tests:
         severity: warning
       exp_annotations:
         summary: the servers of rustchat differ in the setting copies
-        action: set the same on all; the highest counts
+        action: set the same on all; the highest applies
 - interval: 30s
   input_series:
   - series: rustchat_shard_capacity{job="rustchat",instance="n1"}

@@ -117,7 +117,7 @@ impl Refusal {
         (Self::Overloaded, 10, "the server is overloaded: try again"),
         (Self::Version, 11, "client and server have no protocol version in common"),
         (Self::WrongCluster, 12, "this server belongs to another cluster"),
-        (Self::Protocol, 13, "the client sent a message that is not allowed here"),
+        (Self::Protocol, 13, "protocol error: a message that is not allowed here"),
         (Self::Overtaken, 14, "another login of this device came first: try again"),
         (Self::NoSuchDevice, 15, "you have no such device"),
         (

@@ -201,7 +201,7 @@ async fn finished(
         None => std::future::pending().await,
         Some(task) => task.await.unwrap_or_else(|why| {
             let file = "the configuration".to_owned();
-            Err(vec![ConfigError::File { file, text: format!("cannot be read: {why}") }])
+            Err(vec![ConfigError::File { file, text: format!("loading failed: {why}") }])
         }),
     }
 }

@@ -28,8 +28,8 @@ pub(super) fn cpu_ms() -> Option<u64> {
     Some(all * 1000 / rustix::param::clock_ticks_per_second())
 }
 
-/// The first 16 digits of a hash of this executable. Found once in a thread of its own; empty until
-/// then, and if the executable cannot be read.
+/// The first 16 digits of this executable's build ID or hash. Found once in a thread of its own;
+/// empty until then, and if the executable cannot be read.
 pub(super) fn build() -> &'static str {
     static BUILD: OnceLock<String> = OnceLock::new();
     static BEGUN: OnceLock<()> = OnceLock::new();

@@ -74,7 +74,7 @@ pub struct Status {
     pub load: Load,
     /// Its events after the requested one, oldest first.
     pub events: Vec<Event>,
-    /// The first bytes of the hash of its executable, in hexadecimal; empty if unknown.
+    /// The first bytes of its executable's build ID or hash, in hexadecimal; empty if unknown.
     pub build: String,
     /// When its certificate expires, in milliseconds of UNIX time; `None` without TLS.
     pub certificate_until_ms: Option<u64>,

@@ -220,7 +220,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     assert!(said.contains("are a majority"), "{said}");
 
     let said = recover(&mut cluster, behind, &merged, &id, REFUSED);
-    assert!(said.contains(&format!("server {ahead} has newer data")), "{said}");
+    assert!(said.contains(&format!("the plan chooses server {ahead}")), "{said}");
     let said = recover(&mut cluster, behind, &more, &id, REFUSED);
     assert!(said.contains("does not include the data here"), "{said}");
     let said = recover(&mut cluster, behind, &less, &"0".repeat(32), REFUSED);

@@ -48,7 +48,7 @@ pub(crate) async fn enter(
     join(plan, &room, sender, people).await
 }
 
-/// Waits until all servers support rooms, which a new cluster does soon after their first election.
+/// Waits until all servers support rooms, which a new cluster does soon after its first election.
 pub(crate) async fn wait_for_rooms(finding: &Finding) -> anyhow::Result<()> {
     let server = finding.servers.first().context("no server to measure")?;
     let (begin, mut look) = (Instant::now(), interval(POLL_INTERVAL));

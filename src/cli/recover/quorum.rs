@@ -75,8 +75,8 @@ fn check(now: &Plan, plans: &[Plan], best: &Plan) -> Result<(), Failure> {
     }
     if best.incarnation != now.incarnation {
         return refuse(format!(
-            "server {} has newer data than this one: run this on server {}, and on no other",
-            best.id, best.id
+            "the plan chooses server {}: run this there, and on no other server",
+            best.id
         ));
     }
     Ok(())

@@ -26,7 +26,7 @@ const STEP_COST: u64 = 512;
 const DROP_SPEEDUP: u64 = 8;
 /// Copied slots are reported this often: each report costs a sync and a log entry.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
-/// When to try again if the disk was too full to free the space of dropped messages.
+/// When to try again if the disk was too full or too slow to free the space of dropped messages.
 const RECLAIM_RETRY: Duration = Duration::from_secs(60);
 
 /// Messages of a conversation in one slot: the first and the last seq.

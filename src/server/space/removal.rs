@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 /// took, but at most a day.
 const RECLAIM_PAUSE: u32 = 200;
 const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
-/// When to try again if the disk was too full.
+/// When to try again if the disk was too full or too slow.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Runs until the store fails.

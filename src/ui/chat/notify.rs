@@ -121,8 +121,8 @@ fn terminal_title(model: &Model) -> String {
     if !model.settings.notifications.via.contains(&NotifyMethod::Title) {
         return String::new();
     }
-    let notified = model.chats.iter().filter(|chat| chat.alerts() > 0);
-    match (model.unread(), notified.map(|chat| chat.mentions).sum::<u64>()) {
+    let alerting = model.chats.iter().filter(|chat| chat.alerts() > 0);
+    match (model.unread(), alerting.map(|chat| chat.mentions).sum::<u64>()) {
         (0, _) => TITLE.to_owned(),
         (unread, 0) => format!("({unread}) {TITLE}"),
         (unread, mentions) => format!("({unread} @{mentions}) {TITLE}"),

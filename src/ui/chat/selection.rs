@@ -382,7 +382,9 @@ pub(super) fn state(model: &Model, chat: &Chat, at: At) -> String {
             let pending = chat.pending.get(&id);
             return match pending.map(|p| (&p.refused, p.accepted, p.sent)) {
                 Some((Some(why), ..)) => format!("not sent: {why}"),
-                Some((None, true, _)) => "saved here, waits for the room's cluster".to_owned(),
+                Some((None, true, _)) => {
+                    "saved by most servers, waits for the room's cluster".to_owned()
+                }
                 Some((None, false, true)) => "sent, not saved by most servers yet".to_owned(),
                 _ => "waits on this machine".to_owned(),
             };

@@ -73,9 +73,9 @@ pub(crate) async fn run(
 async fn enter(plan: &Plan) -> anyhow::Result<Vec<PresenceClient>> {
     let tag = rand::random::<u32>();
     let accounts = (0..plan.clients).map(|n| account(format!("bench-{tag:08x}-{n}")));
-    let idle_clients = log_in_all(&plan.finding, accounts.collect(), plan.progress).await?;
+    let logged_in = log_in_all(&plan.finding, accounts.collect(), plan.progress).await?;
     let mut clients = Vec::new();
-    for BenchClient { client, mut events, .. } in idle_clients {
+    for BenchClient { client, mut events, .. } in logged_in {
         // Drain the events, or the client stops reading from its server.
         tokio::spawn(async move { while events.recv().await.is_some() {} });
         clients.push(client);

@@ -345,11 +345,11 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
     b.msg(Msg::Focus(false));
     b.post(OPS, BOB, 1, texts(&["anybody there?"]));
     b.after(500);
-    let can_be_unread = |effect: &Effect| match effect {
+    let is_notification = |effect: &Effect| match effect {
         Effect::Display(Change::Notify(news)) => news.title == "#ops@west",
         _ => false,
     };
-    assert!(b.effects.iter().any(can_be_unread), "{:?}", b.effects);
+    assert!(b.effects.iter().any(is_notification), "{:?}", b.effects);
     b.keys("/switch enter opw enter dra");
     assert_eq!((b.model.current().unwrap().title.as_str(), b.text()), ("#ops@west", "dra"));
     let mut again = Bench::cold(80, 24);

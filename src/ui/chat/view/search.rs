@@ -61,9 +61,9 @@ impl Painter<'_> {
             paint::fill(buf, row, style(Role::Selected));
             paint::put(buf, row, (row.x, row.y), ">", style(Role::Selected));
         }
-        let end = paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
+        paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
         let width = DATE.max(self.model.settings.clock.width());
-        let mut x = u16::try_from(width).map_or(end, |width| row.x + 2 + width) + 1;
+        let mut x = row.x + 3 + u16::try_from(width).unwrap_or(0);
         let most = usize::from(row.width / 4);
         let (place, author) = hit.origin(self.model);
         // Omit the conversation's name if it is the author's, as in most direct conversations.
