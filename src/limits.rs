@@ -161,30 +161,42 @@ pub(crate) const WRITE_BUFFER_SYNC: usize = 256 * 1024;
 pub(crate) const WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 
 /// Deadline of one request to a database. After it the request is repeated.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_ATTEMPT: Duration = Duration::from_secs(2);
 /// A database that gives no clear answer for this long is unavailable.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How often a process renews its ownership of a database.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_LEASE_RENEWAL: Duration = Duration::from_millis(500);
 /// Ownership lease, counted from the last successful renewal request. Longer than
 /// `STORE_LEASE_RENEWAL` and the slowest answer together.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_LEASE: Duration = Duration::from_secs(3);
 /// An owner that is silent for this long may be replaced. Longer than `STORE_LEASE` and
 /// `PEER_SILENCE` together, so that no message of the old owner still reaches another server.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_CLAIM_WATCH: Duration = Duration::from_secs(5);
 /// Pause between two flushes of the state to a database, unless a caller waits for the flush.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_FLUSH_PAUSE: Duration = Duration::from_millis(20);
 /// Log writes that may wait for a database.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_QUEUE: usize = 4096;
 /// Log entries that are written to a database together.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_GROUP: usize = 1024;
 /// Bytes of entries that are written to a database together, unless one entry alone is larger.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_GROUP_BYTES: usize = 8 * 1024 * 1024;
 /// Bytes of the newest log entries kept in memory beside a database.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_LOG_CACHE: usize = 16 * 1024 * 1024;
 /// Applied entries that a database has not stored yet. Beyond this the next entry waits.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_BACKLOG: usize = 2048;
 /// Bytes of the rows of these entries.
+#[cfg(feature = "mongodb")]
 pub(crate) const STORE_BACKLOG_BYTES: usize = 16 * 1024 * 1024;
 
 /// Sessions per server, logged in or not.

@@ -80,6 +80,10 @@ impl StoreKind {
         false
     }
 
+    #[cfg_attr(
+        not(feature = "mongodb"),
+        expect(clippy::unused_async, reason = "only MongoDB waits")
+    )]
     async fn open(&self) -> Arc<dyn Store> {
         match self {
             Self::Memory(memory) => Arc::clone(memory) as Arc<dyn Store>,

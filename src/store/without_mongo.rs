@@ -1,7 +1,7 @@
 //! Replaces `mongo` in a program that was built without the feature `mongodb`: every function
 //! fails, with an error that says what to do.
 
-pub use super::location::DatabaseLocation;
+pub(crate) use super::location::DatabaseLocation;
 
 use super::check::StoppedStore;
 use super::{NO_MONGODB, Store, StoreError};
@@ -14,7 +14,7 @@ fn refusal() -> StoreError {
     StoreError::NotOurs(NO_MONGODB.to_owned())
 }
 
-pub fn open(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
+pub(crate) fn open(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn reopen(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
-pub fn is_empty(_: &DatabaseLocation) -> Refusal<bool> {
+pub(crate) fn is_empty(_: &DatabaseLocation) -> Refusal<bool> {
     ready(Err(refusal()))
 }
 
@@ -34,7 +34,7 @@ pub(crate) fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
     ready(Err(refusal()))
 }
 
-pub fn remove(_: &DatabaseLocation) -> Refusal<()> {
+pub(crate) fn remove(_: &DatabaseLocation) -> Refusal<()> {
     ready(Err(refusal()))
 }
 
