@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 /// Highest format of the replicated state that this build can apply.
-pub const FORMAT: u32 = 5;
+pub const FORMAT: u32 = 6;
 /// Format of a new cluster. It stays 1, so that a log always gives the same state; the leader then
 /// raises the format.
 const FIRST_FORMAT: u32 = 1;
@@ -26,6 +26,9 @@ pub(crate) const EDITS_FORMAT: u32 = 3;
 pub(crate) const ADMIN_FORMAT: u32 = 4;
 /// The first format in which servers may hold only a part of the history.
 pub(crate) const SHARDS_FORMAT: u32 = 5;
+/// The first format with the stricter rules for private rooms, changes of messages, webhooks, links
+/// and shared limits.
+pub(crate) const SAFEGUARDS_FORMAT: u32 = 6;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,18 +1,21 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
 use crate::chat::shards::{Slot, Slots};
-use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SHARDS_FORMAT};
+use crate::chat::state::{
+    ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, SHARDS_FORMAT,
+};
 use crate::store::record::{Checkpoint, LogId};
 use crate::wire::raft::Membership;
 use serde::{Deserialize, Serialize};
 
 /// The highest format of the file that this program knows.
-pub(super) const FORMAT: u32 = 5;
+pub(super) const FORMAT: u32 = 6;
 
 /// The format of a backup of a state with this format. Without rooms, version 0.1.0 can read it.
 #[must_use]
 pub(super) const fn format_for(state: u32) -> u32 {
     match state {
+        SAFEGUARDS_FORMAT.. => 6,
         SHARDS_FORMAT.. => 5,
         ADMIN_FORMAT.. => 4,
         EDITS_FORMAT.. => 3,
