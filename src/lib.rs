@@ -20,7 +20,7 @@ mod irc;
 pub mod limits;
 mod priority;
 pub mod raft;
-mod report;
+pub mod report;
 pub mod server;
 pub mod store;
 pub mod telemetry;

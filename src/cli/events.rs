@@ -11,7 +11,7 @@ use super::output::reader_left;
 use super::signals::Signals;
 use crate::chat::text::{printable, printable_json};
 use crate::client::security::Security;
-use crate::client::status::{ask, ask_all, read_back};
+use crate::client::survey::{ask, ask_all, read_back};
 use crate::clock::now_ms;
 use crate::config::SINGLE_CLIENT_PORT;
 use crate::report::audit::Record;

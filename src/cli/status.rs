@@ -8,7 +8,7 @@ use super::output::reader_left;
 use super::signals::Signals;
 use crate::chat::text::printable_json;
 use crate::client::security::Security;
-use crate::client::status::ask_all;
+use crate::client::survey::ask_all;
 use crate::clock::now_ms;
 use crate::config::units::show_duration;
 use crate::report::NodeReport;

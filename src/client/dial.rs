@@ -8,6 +8,7 @@ use crate::tls::{self, Fingerprint, Stream};
 use crate::wire::client::{decode_server, encode_client};
 use crate::wire::connection::{ConnError, Reader, Writer, frames};
 use crate::wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use socket2::{SockRef, TcpKeepalive};
@@ -184,12 +185,21 @@ async fn exchange_hello(
     hello: Hello,
     time_limit: Duration,
 ) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
+    let payload = send_hello(&mut conn, hello, time_limit).await?;
+    Ok((decode_server(payload)?, conn.authority))
+}
+
+/// Sends a hello and returns the encoded answer.
+pub(super) async fn send_hello(
+    conn: &mut Conn,
+    hello: Hello,
+    time_limit: Duration,
+) -> Result<Bytes, ConnError> {
     let answer = async {
         conn.writer.push(&encode_client(&ClientMsg::Hello(hello)));
         conn.writer.flush_all().await?;
         let payload = conn.reader.next().await.map_err(explained)?;
-        let payload = payload.ok_or(io::ErrorKind::UnexpectedEof).map_err(io::Error::from)?;
-        Ok((decode_server(payload)?, conn.authority))
+        Ok(payload.ok_or(io::ErrorKind::UnexpectedEof).map_err(io::Error::from)?)
     };
     match timeout(time_limit, answer).await {
         Ok(result) => result,

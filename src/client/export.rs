@@ -1,6 +1,6 @@
 //! Exports a conversation as a timeline, together with the cluster's own events.
 
-use super::status::{ask_all, read_back};
+use super::survey::{ask_all, read_back};
 use super::{Client, ClientError, FoundUser, SearchError, SearchPart, SearchQuery};
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Run;

@@ -39,6 +39,7 @@ mod send_queue;
 mod sends;
 mod server_finder;
 mod server_selector;
+pub(crate) mod survey;
 mod unsent;
 mod unsent_file;
 mod waiting;

@@ -2,22 +2,19 @@
 
 use super::security::Security;
 use super::server_finder::to_choose_from;
-use super::{ClientError, dial};
+use super::{ClientError, dial, survey};
 use crate::chat::ids::ClusterId;
 use crate::discovery::ask::{self as discovery, AnswerUse, ResponseTimeout, broadcast_addresses};
-use crate::report::timeline::Timeline;
-use crate::report::{FailureCause, NodeReport};
+use crate::report::{FailureCause, Row};
+use crate::wire::client::decode_with_details;
 use crate::wire::connection::ConnError;
 use crate::wire::discovery::{Answer, Purpose as Why};
-use crate::wire::message::{Purpose, ServerAddress, ServerMsg};
+use crate::wire::message::{Hello, Purpose, ServerAddress, ServerMsg};
 use crate::wire::statement::Status;
-use futures::future::join_all;
+use crate::wire::status_details::StatusDetails;
 use std::collections::BTreeSet;
 use std::io;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-
-/// Clock difference between servers, in milliseconds, within which no event is missed.
-const SKEW_MS: u64 = 60_000;
+use std::time::Duration;
 
 /// Why the status of a server is unknown.
 #[derive(Debug, thiserror::Error)]
@@ -84,8 +81,22 @@ pub async fn status_and_events(
     events_after: Option<u64>,
     security: Security,
 ) -> Result<Status, StatusError> {
-    match dial::ask(address, Purpose::Status, timeout, events_after, security).await?.0 {
-        ServerMsg::Status(status) => Ok(*status),
+    let (status, _) = status_and_details(address, timeout, events_after, security).await?;
+    Ok(status)
+}
+
+pub(crate) async fn status_and_details(
+    address: &str,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Result<(Status, StatusDetails), StatusError> {
+    let mut conn = dial::dial(address, timeout, security).await.map_err(ConnError::Io)?;
+    let hello = Hello { purpose: Purpose::Status, events_after, ..dial::hello() };
+    let payload = dial::send_hello(&mut conn, hello, timeout).await?;
+    let (answer, details) = decode_with_details(payload).map_err(ConnError::Wire)?;
+    match answer {
+        ServerMsg::Status(status) => Ok((*status, details)),
         ServerMsg::Busy { .. } => Err(StatusError::Busy),
         ServerMsg::GoAway { text, .. } | ServerMsg::Refused { text, .. } => {
             Err(StatusError::NoStatus(text))
@@ -100,34 +111,20 @@ pub async fn ask(
     timeout: Duration,
     events_after: Option<u64>,
     security: Security,
-) -> NodeReport {
-    let begin = Instant::now();
-    let answer = status_and_events(&addr, timeout, events_after, security).await;
-    let took = begin.elapsed();
-    match answer {
-        Ok(status) => NodeReport {
-            addr,
-            seat: Some(status.seat),
-            skew_ms: skew(&status, took),
-            status: Some(Box::new(status)),
-            round_trip: Some(took),
-            ..NodeReport::default()
-        },
-        Err(error) => NodeReport {
-            addr,
-            error: Some((error.cause(), error.to_string())),
-            ..NodeReport::default()
-        },
-    }
+) -> Row {
+    survey::ask(addr, timeout, events_after, security).await.into()
 }
 
-/// The server's clock minus the local one, in milliseconds. `None` if the server does not report
-/// its time.
-fn skew(status: &Status, took: Duration) -> Option<i64> {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let then = i64::try_from(since.saturating_sub(took / 2).as_millis()).ok()?;
-    let theirs = i64::try_from(status.now_ms).ok().filter(|ms| *ms > 0)?;
-    Some(theirs - then)
+/// Asks these servers, then the other members that they report, each group concurrently. Sorted by
+/// node ID.
+pub async fn ask_all(
+    targets: Vec<String>,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Vec<Row> {
+    let reports = survey::ask_all(targets, timeout, events_after, security).await;
+    reports.into_iter().map(Row::from).collect()
 }
 
 /// Finds the servers (`host:port` for clients) of the cluster that answers on the network: the one
@@ -167,63 +164,4 @@ pub async fn discover(
     let servers = answers.iter().flat_map(|answer| answer.members.iter().chain([&answer.leader]));
     let servers: BTreeSet<_> = servers.map(ServerAddress::for_clients).collect();
     Ok(servers.into_iter().collect())
-}
-
-/// Fetches the servers' events page by page, back to `from_ms` (in milliseconds of UNIX time). A
-/// server's first answer has only its newest ones.
-pub(crate) async fn read_back(
-    rows: &[NodeReport],
-    timeline: &mut Timeline,
-    from_ms: u64,
-    (time_limit, security): (Duration, Security),
-) {
-    let from_ms = from_ms.saturating_sub(SKEW_MS);
-    for row in rows {
-        let Some(status) = row.fresh() else { continue };
-        let Some(first) = status.events.first().map(|event| event.id) else { continue };
-        // Event IDs are derived from the time in microseconds.
-        let mut after = from_ms.saturating_mul(1000).max(1);
-        while after < first {
-            let page = ask(row.addr.clone(), time_limit, Some(after), security).await;
-            timeline.take(&page);
-            let last = page.fresh().and_then(|status| status.events.last()).map(|event| event.id);
-            match last.filter(|last| *last > after) {
-                Some(last) => after = last,
-                None => break,
-            }
-        }
-    }
-}
-
-/// Asks these servers, then the other members that they report, each group concurrently. Sorted by
-/// node ID.
-pub async fn ask_all(
-    targets: Vec<String>,
-    timeout: Duration,
-    events_after: Option<u64>,
-    security: Security,
-) -> Vec<NodeReport> {
-    let named: BTreeSet<String> = targets.into_iter().collect();
-    let asked = named.into_iter().map(|addr| ask(addr, timeout, events_after, security));
-    let mut rows = join_all(asked).await;
-    let told: BTreeSet<(u32, String)> = rows
-        .iter()
-        .filter_map(NodeReport::fresh)
-        .flat_map(|status| &status.servers)
-        .map(|server| (server.seat, server.for_clients()))
-        .collect();
-    for row in &mut rows {
-        let same = |told: &&(u32, String)| told.1 == row.addr;
-        row.seat = row.seat.or_else(|| told.iter().find(same).map(|told| told.0));
-    }
-    let node_ids: BTreeSet<u32> = rows.iter().filter_map(|row| row.seat).collect();
-    let others = told.into_iter().filter(|(node_id, _)| !node_ids.contains(node_id));
-    let others = others.map(|(node_id, addr)| async move {
-        NodeReport { seat: Some(node_id), ..ask(addr, timeout, events_after, security).await }
-    });
-    rows.extend(join_all(others).await);
-    rows.sort_by(|a, b| {
-        (a.seat.is_none(), a.seat, &a.addr).cmp(&(b.seat.is_none(), b.seat, &b.addr))
-    });
-    rows
 }

@@ -9,6 +9,7 @@ pub(crate) mod judge;
 pub(crate) mod links;
 pub(crate) mod message_object;
 pub(crate) mod reason;
+mod row;
 pub(crate) mod shards;
 pub(crate) mod space;
 mod summary;
@@ -22,21 +23,27 @@ mod tests;
 #[cfg(test)]
 mod timeline_tests;
 
+pub use FailureCause as Cause;
+pub use row::Row;
+
 use crate::wire::statement::Status;
+use crate::wire::status_details::StatusDetails;
 use std::time::Duration;
 
 /// A status older than this says nothing about the present.
-pub(crate) const STALE: Duration = Duration::from_millis(2500);
+pub const STALE: Duration = Duration::from_millis(2500);
 
 /// What is known about one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NodeReport {
+pub(crate) struct NodeReport {
     /// The node's address for clients, as `host:port`.
     pub addr: String,
     /// Its node ID, if the node or another one has reported it.
     pub seat: Option<u32>,
     /// The last status received.
     pub status: Option<Box<Status>>,
+    /// The details that came with `status`.
+    pub details: StatusDetails,
     /// The age of `status`.
     pub seen: Duration,
     /// Time that the last request took.
@@ -50,15 +57,23 @@ pub struct NodeReport {
 impl NodeReport {
     /// The current status: the last one received, if it is recent and the last request succeeded.
     #[must_use]
-    pub fn fresh(&self) -> Option<&Status> {
-        self.status.as_deref().filter(|_| self.error.is_none() && self.seen <= STALE)
+    pub(crate) fn fresh(&self) -> Option<&Status> {
+        if_current(self.status.as_deref(), self.error.is_some(), self.seen)
     }
 
     /// `n3` for node ID 3, or the address if the ID is unknown.
     #[must_use]
-    pub fn name(&self) -> String {
-        self.seat.map_or_else(|| self.addr.clone(), |node_id| format!("n{node_id}"))
+    pub(crate) fn name(&self) -> String {
+        node_name(self.seat, &self.addr)
     }
+}
+
+fn if_current(status: Option<&Status>, has_failed: bool, age: Duration) -> Option<&Status> {
+    if has_failed || age > STALE { None } else { status }
+}
+
+fn node_name(node_id: Option<u32>, address: &str) -> String {
+    node_id.map_or_else(|| address.to_owned(), |node_id| format!("n{node_id}"))
 }
 
 /// Why a node does not answer. The codes are stable.

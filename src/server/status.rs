@@ -13,6 +13,7 @@ use crate::store::disk::Disk;
 use crate::wire::code::{Code, Role};
 use crate::wire::message::{ServerMsg, Where};
 use crate::wire::statement::{Elections, Event, LastLeader, Load, Status};
+use crate::wire::status_details::StatusDetails;
 use bytes::Bytes;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -97,6 +98,11 @@ pub(super) fn current(ctx: &ServerContext) -> Status {
         is_copy: super::backup::succession::is_copy(cluster),
         shards: Some(super::shard_status::shard_status(ctx)),
     }
+}
+
+#[must_use]
+pub(super) fn details(_ctx: &ServerContext) -> StatusDetails {
+    StatusDetails {}
 }
 
 /// The status with the events after this ID, as many as fit into one answer.

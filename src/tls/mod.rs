@@ -28,6 +28,8 @@ mod stream;
 mod tests;
 
 pub use authority::{Authority, VALID_DAYS};
+/// The name of [`KeyChanged`] in version 0.1.0.
+pub use client::KeyChanged as Changed;
 pub use client::{KeyChanged, connect, connect_within};
 pub use explain::explained;
 pub use file::{authority_of, cluster_of, make_keys, make_node, node_file, origin_of};

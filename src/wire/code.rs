@@ -2,6 +2,7 @@
 //! texts never change.
 
 use std::fmt;
+use std::ops::Deref;
 
 /// A code as it was sent. Codes of newer versions keep their text, so that they are shown as sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,6 +53,45 @@ impl<T> Default for Code<T> {
 impl<T: KnownCode> PartialEq<T> for Code<T> {
     fn eq(&self, other: &T) -> bool {
         self.known() == Some(*other)
+    }
+}
+
+// `Status::role` was a `String` in version 0.1.0. With the following, most uses of it still compile.
+impl<T: KnownCode> Deref for Code<T> {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        self.as_str()
+    }
+}
+
+impl<T: KnownCode> AsRef<str> for Code<T> {
+    fn as_ref(&self) -> &str {
+        self.as_str()
+    }
+}
+
+impl<T: KnownCode> From<Code<T>> for String {
+    fn from(code: Code<T>) -> Self {
+        code.as_str().to_owned()
+    }
+}
+
+impl<T: KnownCode> PartialEq<str> for Code<T> {
+    fn eq(&self, other: &str) -> bool {
+        self.as_str() == other
+    }
+}
+
+impl<T: KnownCode> PartialEq<&str> for Code<T> {
+    fn eq(&self, other: &&str) -> bool {
+        self.as_str() == *other
+    }
+}
+
+impl<T: KnownCode> PartialEq<String> for Code<T> {
+    fn eq(&self, other: &String) -> bool {
+        self.as_str() == other
     }
 }
 

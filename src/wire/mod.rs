@@ -6,7 +6,7 @@
 
 pub(crate) mod certificate;
 pub mod client;
-pub(crate) mod code;
+pub mod code;
 pub mod connection;
 pub mod discovery;
 pub mod framing;
@@ -23,7 +23,11 @@ pub mod record;
 pub mod shard_status;
 pub mod space_status;
 pub mod statement;
+pub(crate) mod status_details;
 pub mod stored;
+
+/// The name of [`connection`] in version 0.1.0.
+pub use connection as conn;
 
 mod convert;
 mod irc_access;

@@ -7,7 +7,7 @@ use crate::chat::text::{printable, printable_json};
 use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::status::ask_all;
+use crate::client::survey::ask_all;
 use crate::report::NodeReport;
 use crate::report::document;
 use crate::report::links::{LinkState, links};

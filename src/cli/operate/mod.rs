@@ -31,7 +31,7 @@ use super::installed::Machine;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use crate::chat::text::printable;
-use crate::client::status::ask_all;
+use crate::client::survey::ask_all;
 use crate::report::NodeReport;
 use crate::tls::Fingerprint;
 use crate::wire::code::Role;

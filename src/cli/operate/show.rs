@@ -7,7 +7,7 @@ use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::client::status::{ask, ask_all};
+use crate::client::survey::{ask, ask_all};
 use crate::report::health::{Check, lines, ready};
 use crate::report::judge::judge;
 use crate::report::{NodeReport, health as probes};

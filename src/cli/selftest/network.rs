@@ -5,7 +5,7 @@ use crate::cli::args::TrustArgs;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::Failure;
 use crate::client::security::Security;
-use crate::client::status::ask;
+use crate::client::survey::ask;
 use crate::config::Node;
 use crate::report::judge::SKEW_MS;
 use futures::future::join_all;

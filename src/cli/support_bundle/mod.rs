@@ -12,7 +12,7 @@ use super::operate::{Endpoint, http};
 use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use crate::chat::text::{printable, printable_json};
-use crate::client::status::{ask_all, read_back};
+use crate::client::survey::{ask_all, read_back};
 use crate::clock::now_ms;
 use crate::config::ConfigError;
 use crate::config::units::duration;

@@ -4,7 +4,7 @@ use super::{Client, lock};
 use crate::chat::ids::{ClusterId, ConversationId};
 use crate::client::log_places::LogPlace;
 use crate::client::security::Security;
-use crate::client::status;
+use crate::client::survey;
 use crate::wire::statement::Status;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -44,7 +44,7 @@ impl Client {
         let Some(own) = lock(&self.shared.server).clone() else { return saved(place, 0, &[]) };
         // `ask_all` asks the connected server first, then the members that it reports.
         let asked = vec![own.address.clone()];
-        let rows = status::ask_all(asked, TIMEOUT, None, own.security).await;
+        let rows = survey::ask_all(asked, TIMEOUT, None, own.security).await;
         let applied = rows.iter().find(|row| row.addr == own.address).and_then(|row| row.fresh());
         let applied = applied.map_or(u64::MAX, |status| status.applied);
         let statuses = rows.iter().filter_map(|row| row.fresh());

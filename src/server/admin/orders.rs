@@ -5,7 +5,7 @@ use super::hand_over::{self, HandOver};
 use super::reply::{AdminError, AnswerText, answer, document};
 use super::state::AdminState;
 use crate::chat::shards::SLOTS;
-use crate::client::status::ask_all;
+use crate::client::survey::ask_all;
 use crate::limits;
 use crate::report::NodeReport;
 use crate::server::context::ServerContext;

@@ -6,7 +6,7 @@ use super::{
     access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, rooms,
     space, user_lists, users, verify,
 };
-use crate::client::status::ask_all;
+use crate::client::survey::ask_all;
 use crate::clock::now_ms;
 use crate::limits;
 use crate::report::health::{self, Check};

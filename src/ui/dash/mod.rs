@@ -25,7 +25,7 @@ mod tests;
 pub(crate) use run::{Setup, run};
 
 use crate::client::security::Security;
-use crate::client::status;
+use crate::client::survey;
 use crate::report::judge::Verdict;
 use std::time::Duration;
 use update::{Model, Msg, update};
@@ -33,7 +33,7 @@ use update::{Model, Msg, update};
 /// Asks every node once, including those learned from the answers, and shows them in a single
 /// frame. `time_limit` is the timeout for each node.
 pub(crate) async fn ask(addresses: Vec<String>, time_limit: Duration, security: Security) -> Model {
-    let rows = status::ask_all(addresses, time_limit, Some(0), security).await;
+    let rows = survey::ask_all(addresses, time_limit, Some(0), security).await;
     let now_ms = crate::clock::now_ms();
     let mut model = Model::new(rows.iter().map(|row| row.addr.clone()).collect(), now_ms);
     for row in rows {

@@ -4,8 +4,9 @@
 use crate::chat::text::printable_json;
 use crate::report::judge::Verdict;
 use crate::report::{FailureCause, NodeReport};
-use crate::wire::client::{decode_server, encode_server};
+use crate::wire::client::{decode_with_details, encode_status};
 use crate::wire::message::ServerMsg;
+use crate::wire::status_details::StatusDetails;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -54,7 +55,7 @@ pub(crate) fn write(round: &Round, verdict: Verdict) -> String {
         addr: row.addr.clone(),
         node_id: row.seat,
         error: row.error.as_ref().map(|(cause, text)| (cause.code().to_owned(), text.clone())),
-        status: row.status.as_ref().map(|s| hex(&encode_server(&ServerMsg::Status(s.clone())))),
+        status: row.status.as_ref().map(|status| hex(&encode_status(status, &row.details))),
         round_trip_us: row.round_trip.and_then(|trip| u64::try_from(trip.as_micros()).ok()),
         skew_ms: row.skew_ms,
     };
@@ -95,12 +96,12 @@ pub(crate) fn read_all(text: &str) -> Result<Vec<Round>, (usize, String)> {
 }
 
 fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
-    let status = match answer.status {
-        None => None,
+    let (status, details) = match answer.status {
+        None => (None, StatusDetails::default()),
         Some(text) => {
             let bytes = unhex(&text).ok_or("a status is not hexadecimal")?;
-            match decode_server(Bytes::from(bytes)) {
-                Ok(ServerMsg::Status(status)) => Some(status),
+            match decode_with_details(Bytes::from(bytes)) {
+                Ok((ServerMsg::Status(status), details)) => (Some(status), details),
                 Ok(_) => return Err("an answer is not a status".to_owned()),
                 Err(why) => return Err(format!("a status cannot be read: {why}")),
             }
@@ -113,6 +114,7 @@ fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
         addr: answer.addr,
         seat: answer.node_id,
         status,
+        details,
         error: answer.error.map(|(code, text)| (FailureCause::of(&code), text)),
         round_trip: answer.round_trip_us.map(Duration::from_micros),
         skew_ms: answer.skew_ms,

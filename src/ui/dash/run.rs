@@ -6,7 +6,7 @@ use super::record::{self, Round};
 use super::update::{Effect, Model, Msg, update};
 use super::{verdict, view};
 use crate::client::security::Security;
-use crate::client::status;
+use crate::client::survey;
 use crate::clock::now_ms;
 use crate::limits;
 use crate::report::judge::Verdict;
@@ -213,7 +213,7 @@ impl EffectRunner {
         if self.player.is_none() {
             let security = self.security;
             self.spawn(async move {
-                let row = status::ask(address, ANSWER_TIMEOUT, Some(after), security).await;
+                let row = survey::ask(address, ANSWER_TIMEOUT, Some(after), security).await;
                 Msg::Answer(Box::new(row))
             });
         }

@@ -5,6 +5,9 @@ mod from_server;
 mod status;
 
 use super::message::{ClientMsg, ServerMsg};
+use super::pb::server_frame::Frame;
+use super::statement::Status;
+use super::status_details::StatusDetails;
 use super::{WireError, convert, pb, stored, weigh};
 use crate::chat::event::Outcome;
 use crate::chat::ids::ConversationId;
@@ -86,8 +89,28 @@ pub fn encode_client(message: &ClientMsg) -> Bytes {
 /// Decodes a message from a server; bodies share `payload`. A message of a newer protocol is
 /// [`WireError::Unknown`].
 pub fn decode_server(payload: Bytes) -> Result<ServerMsg, WireError> {
+    read_server_frame(payload)?.try_into()
+}
+
+/// Like [`decode_server`], with the details if the message is a status.
+pub(crate) fn decode_with_details(payload: Bytes) -> Result<(ServerMsg, StatusDetails), WireError> {
+    let mut frame = read_server_frame(payload)?;
+    let details = match &mut frame.frame {
+        Some(Frame::Status(status)) => status.details.take(),
+        _ => None,
+    };
+    Ok((frame.try_into()?, details.unwrap_or_default().try_into()?))
+}
+
+fn read_server_frame(payload: Bytes) -> Result<pb::ServerFrame, WireError> {
     weigh::check(&payload, SERVER_BOUNDS)?;
-    convert::read::<pb::ServerFrame>(payload)?.try_into()
+    convert::read(payload)
+}
+
+#[must_use]
+pub(crate) fn encode_status(status: &Status, details: &StatusDetails) -> Bytes {
+    let status = pb::Status { details: Some(details.into()), ..status.into() };
+    convert::write(&pb::ServerFrame { frame: Some(Frame::Status(status)) })
 }
 
 #[must_use]

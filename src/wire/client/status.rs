@@ -58,6 +58,7 @@ impl From<&Status> for pb::Status {
             backup_at_ms: s.backup_at_ms,
             is_copy: s.is_copy,
             shards: s.shards.as_ref().map(Into::into),
+            details: None,
         }
     }
 }
