@@ -177,8 +177,15 @@ class Chat:
 
     def _connect(self, where):
         placed = False
+        first = where
         for _ in range(REDIRECTS):
-            conn = Connection(self.pb, *where, self.trust)
+            try:
+                conn = Connection(self.pb, *where, self.trust)
+            except OSError:
+                if not placed:
+                    raise
+                # The server that redirected keeps a client that comes back as placed.
+                conn = Connection(self.pb, *first, self.trust)
             conn.send(hello=self.pb.Hello(
                 min=VERSION, max=VERSION, features=KNOWS_ROOMS, purpose=CHAT,
                 device=self.device, placed=placed))

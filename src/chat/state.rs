@@ -15,8 +15,8 @@ use std::ops::Bound;
 
 /// Highest format of the replicated state that this build can apply.
 pub const FORMAT: u32 = 6;
-/// Format of a new cluster. It stays 1, so that a log always gives the same state; the leader then
-/// raises the format.
+/// Format after the founding command. It stays 1, so that a log always gives the same state; the
+/// next command raises it.
 const FIRST_FORMAT: u32 = 1;
 /// The first format with rooms, and with the time of each conversation's last message.
 pub(crate) const ROOMS_FORMAT: u32 = 2;

@@ -235,7 +235,7 @@ impl Driver {
 
     /// Checks the server's key before anything is sent.
     fn on_dialled(&mut self, to: String, placed: bool, conn: Conn) {
-        self.reachability.connected(&to);
+        self.reachability.connected(&to, placed);
         self.authority = conn.authority;
         // Redirects must lead to a server of the same cluster.
         self.security = self.security.expecting(conn.authority);
@@ -274,6 +274,9 @@ impl Driver {
                 });
             }
             _ => {
+                if let Some(referrer) = self.reachability.take_referrer() {
+                    return self.dial(referrer, true);
+                }
                 match why.kind() {
                     io::ErrorKind::TimedOut => self.selector.failed(),
                     // Closed right after the connection was accepted: the server is most likely

@@ -1,5 +1,6 @@
 //! Chooses between the addresses that servers report and the one that answered. Servers report the
-//! addresses in `nodes.conf`, which may be unreachable through a tunnel, a forwarded port or NAT.
+//! addresses in `nodes.conf`, which may be unreachable through a tunnel, a forwarded port, NAT or a
+//! firewall. Any one server that answers is enough.
 
 /// Which server addresses work in this session.
 #[derive(Debug, Default)]
@@ -8,6 +9,8 @@ pub(super) struct Reachability {
     own: Option<String>,
     /// Reported addresses have failed while `own` answered.
     limited: bool,
+    /// The server that sent the client to the one that it is dialling.
+    referrer: Option<String>,
 }
 
 impl Reachability {
@@ -20,6 +23,7 @@ impl Reachability {
         leader: String,
         reported: &[String],
     ) -> (String, bool) {
+        self.referrer = asked.clone().filter(|asked| *asked != leader);
         self.own = asked.filter(|asked| !reported.contains(asked) && *asked != leader);
         match &self.own {
             Some(own) if self.limited => (own.clone(), true),
@@ -34,9 +38,16 @@ impl Reachability {
         Some(own)
     }
 
-    /// Records that the server at `address` answers.
-    pub(super) fn connected(&mut self, address: &str) {
+    /// Returns the server that sent the client to one that it cannot reach, once.
+    pub(super) const fn take_referrer(&mut self) -> Option<String> {
+        self.referrer.take()
+    }
+
+    /// Records that the server at `address` answers. `placed` means that the client asks to stay
+    /// there. A server that redirects it all the same is drained, and no use as a fallback.
+    pub(super) fn connected(&mut self, address: &str, placed: bool) {
         self.limited &= self.own.as_deref() == Some(address);
+        self.referrer = (!placed).then(|| address.to_owned());
     }
 
     /// True if reported addresses are not worth a try.
@@ -58,14 +69,31 @@ mod tests {
         };
         assert_eq!(route(&mut reach, "tunnel:1"), (reported[1].clone(), false));
         assert_eq!(reach.failed(&reported[1]).as_deref(), Some("tunnel:1"));
-        reach.connected("tunnel:1");
+        reach.connected("tunnel:1", true);
         assert!(reach.is_limited());
         assert_eq!(route(&mut reach, "tunnel:1"), ("tunnel:1".to_owned(), true));
         assert_eq!(reach.failed("tunnel:1"), None, "there is nothing else");
         // The client is back in the network of the servers.
         assert_eq!(route(&mut reach, &reported[0]), (reported[1].clone(), false));
-        reach.connected(&reported[1]);
+        reach.connected(&reported[1], false);
         assert!(!reach.is_limited());
+    }
+
+    #[test]
+    fn the_client_returns_to_the_server_that_sent_it_on() {
+        let reported = ["10.0.0.1:1".to_owned(), "10.0.0.2:1".to_owned()];
+        let [follower, leader] = reported.clone();
+        let mut reach = Reachability::default();
+        reach.route(Some(follower.clone()), leader.clone(), &reported);
+        assert_eq!(reach.take_referrer(), Some(follower));
+        assert_eq!(reach.take_referrer(), None, "if that fails too, the client waits");
+
+        reach.route(None, leader.clone(), &reported);
+        assert_eq!(reach.take_referrer(), None, "discovery proves no way to the client port");
+        reach.connected(&leader, false);
+        assert_eq!(reach.take_referrer(), Some(leader.clone()));
+        reach.connected(&leader, true);
+        assert_eq!(reach.take_referrer(), None, "a drained server would redirect again");
     }
 
     #[test]

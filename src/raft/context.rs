@@ -390,18 +390,6 @@ impl NodeContext {
         self.next_format.store(format, Ordering::Relaxed);
     }
 
-    /// Whether this node and all other members, learners too, know this format. Those that are not
-    /// connected do not count as knowing it.
-    pub(super) fn all_know_format(&self, format: u32) -> bool {
-        let (Some(membership), Some(mesh)) = (self.membership(), self.mesh()) else { return false };
-        let peers = mesh.peers();
-        let peers = peers.borrow();
-        membership.nodes().all(|(id, _)| {
-            let known = peers.get(&node_id_of(*id)).filter(|hello| hello.raft_id == *id);
-            *id == self.raft_id() || known.is_some_and(|hello| hello.format >= format)
-        })
-    }
-
     /// Whether this node is still waiting to be admitted.
     pub(super) fn asks_admission(&self) -> bool {
         self.config.rejoin && self.raft().is_none() && !self.admitted.load(Ordering::Relaxed)

@@ -162,7 +162,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
 }
 
 /// Rechecks live connections whenever the membership changes, and remembers the data directories of
-/// the servers that connect, for as long as the node runs. `lifecycle::propose_founding` rechecks
+/// the servers that connect, for as long as the node runs. `Founding::run` rechecks
 /// them once the cluster's ID is known.
 pub(super) async fn review(ctx: Arc<NodeContext>) {
     let Some(mesh) = ctx.mesh() else { return };

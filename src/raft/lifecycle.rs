@@ -262,52 +262,6 @@ fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
     }
 }
 
-/// Proposes the items that found the cluster, once this node leads a cluster without an ID. When
-/// the ID is known, saves it and rechecks the connected servers against it. A node that belongs to
-/// another cluster stops.
-pub(super) async fn propose_founding(
-    ctx: Arc<NodeContext>,
-    items: Vec<Bytes>,
-    submit: super::batching::Proposals,
-) {
-    let mut proposed_in = None;
-    loop {
-        if let Some((cluster, generation)) = ctx.applied.facts().identity {
-            let stored = ctx.store.identity();
-            let expected = stored.cluster.or(ctx.config.cluster).unwrap_or(cluster);
-            if expected != cluster {
-                let text = format!(
-                    "the other servers belong to cluster {cluster}, but this server to {expected}: \
-                     compare `cluster_id` in nodes.conf, and the data directories"
-                );
-                ctx.stop.stop(StopReason::NotOurs(text));
-                return;
-            }
-            if let Some(mesh) = ctx.mesh() {
-                mesh.recheck();
-            }
-            // The applied state may still be in an earlier generation than the one that a recovery
-            // began.
-            let generation = generation.max(stored.generation);
-            let identity = Identity { cluster: Some(cluster), generation, ..stored };
-            if stored == identity {
-                return;
-            }
-            if let Err(error) = ctx.store.save_identity(identity).await {
-                drop(ctx.stop.stop_for_store(error));
-            }
-            return;
-        }
-        let term = ctx.applied.last().map(|id| id.term);
-        // If the queue is full, the item is proposed again in the next round.
-        let due = ctx.leader() == Leader::ThisNode && proposed_in != term;
-        if due && items.iter().all(|item| submit.submit(item.clone(), 1).is_ok()) {
-            proposed_in = term;
-        }
-        tokio::time::sleep(POLL_INTERVAL / 5).await;
-    }
-}
-
 /// Stops the node when another server refuses its data directory as stale.
 pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
     let mut refusals = mesh.refusals();

@@ -20,6 +20,7 @@ mod election;
 mod event_files;
 mod events;
 mod format;
+mod founding;
 mod handshake;
 mod inbound;
 mod leader_transfer;

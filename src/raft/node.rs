@@ -3,6 +3,8 @@
 use super::batching::{self, Proposals};
 use super::context::{Leader, NodeContext};
 use super::events::EventBuilder;
+use super::format::FormatItems;
+use super::founding::Founding;
 use super::inbound::Inbound;
 use super::log_size::LogSize;
 use super::membership::MembershipRequests;
@@ -47,8 +49,8 @@ pub(super) struct NodeInner {
 /// What a node's main task needs besides the handle.
 struct NodeParts {
     machine: StateMachine,
-    founding: Vec<Bytes>,
-    format: Bytes,
+    founding: Founding,
+    formats: FormatItems,
     handler: Arc<dyn Handler>,
     contacted: Arc<Notify>,
     mesh: Mesh,
@@ -76,8 +78,8 @@ impl Node {
             )));
         }
         let stop = StopSignal::new();
-        let founding = [vec![machine.founding_item()], machine.first_items()].concat();
-        let format = machine.format_item(config.format);
+        let formats = FormatItems::new(machine.as_ref(), config.format);
+        let founding = Founding::new(machine.as_ref(), formats.clone());
         let machine = StateMachine::new(machine, Arc::clone(&store), stop.clone());
         let log_size = LogSize::new(config.snapshot_log_bytes, store.log_bytes(), store.bounds());
         let ctx = NodeContext::new(config, store, stop, machine.applied(), Arc::new(log_size));
@@ -114,7 +116,7 @@ impl Node {
         inner.spawn(conditions::transfer_when_full(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_raft(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_store(Arc::clone(&inner.ctx)));
-        let parts = NodeParts { machine, founding, format, handler, contacted, mesh, mesh_token };
+        let parts = NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token };
         inner.tasks.spawn(Arc::clone(inner).run_to_end(parts));
         inner.tasks.close();
         Ok(node)
@@ -178,10 +180,10 @@ impl Node {
         }
     }
 
-    /// Whether all members are connected and know this program's format, so that the state is soon
-    /// raised to it.
-    pub(crate) fn all_know_format(&self) -> bool {
-        self.inner.ctx.all_know_format(self.inner.ctx.config.format)
+    /// Whether all members are connected and know a higher format, so that the state is soon raised
+    /// to it.
+    pub(crate) fn format_rises_soon(&self) -> bool {
+        format::upcoming(&self.inner.ctx).is_some()
     }
 
     /// Purges the log up to an applied entry soon, because it has text that must not be kept.
@@ -325,7 +327,7 @@ impl NodeInner {
 
     /// Runs until the node is stopped. Returns earlier only if the node cannot start.
     async fn run(&self, parts: NodeParts) {
-        let NodeParts { machine, founding, format, handler, contacted, mesh, mesh_token } = parts;
+        let NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token } = parts;
         let ctx = &self.ctx;
         self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh.clone()));
         let belongs = if ctx.config.rejoin {
@@ -346,8 +348,8 @@ impl NodeInner {
         }
         self.spawn(handshake::review(Arc::clone(ctx)));
         self.spawn(lifecycle::campaign(Arc::clone(ctx)));
-        self.spawn(lifecycle::propose_founding(Arc::clone(ctx), founding, self.proposals.clone()));
-        self.spawn(format::raise(Arc::clone(ctx), format, self.proposals.clone()));
+        self.spawn(founding.run(Arc::clone(ctx), self.proposals.clone()));
+        self.spawn(format::raise(Arc::clone(ctx), formats, self.proposals.clone()));
         std::future::pending::<()>().await;
     }
 

@@ -28,9 +28,6 @@ fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
             keys.join(format!("node-{node_id}.founded")).exists().then_some(())
         });
     }
-    // The leader records the data directories of connected servers sooner than it raises the
-    // format. Without that record, server 3 would accept the emptied ones.
-    cluster.newest_format();
     cluster.kill_all();
     for node_id in [1, 2] {
         fs::remove_dir_all(&cluster.node(node_id).data).unwrap();

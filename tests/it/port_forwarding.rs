@@ -52,6 +52,19 @@ fn one_forwarded_port_is_enough_whichever_server_it_leads_to() {
     }
 }
 
+/// As behind a firewall that passes the client port of one server.
+#[test]
+fn one_announced_address_is_enough_whichever_server_has_it() {
+    let (cluster, _ways) = behind_a_gateway();
+    let eve = cluster.person("eve");
+    for node_id in cluster.node_ids() {
+        let server = cluster.address(node_id);
+        let announced = (cluster.elsewhere(u8::try_from(node_id).unwrap()), server.port()).into();
+        let _open = Forward::start(announced, server);
+        send_by(&eve, "eve", &[announced], "through the firewall");
+    }
+}
+
 #[test]
 fn a_listener_behind_forwarded_ports_has_another_server_at_once() {
     let (mut cluster, _ways) = behind_a_gateway();

@@ -59,6 +59,8 @@ impl Driver {
 
     /// Connects to the next known server, or searches for the leader.
     pub(super) fn retry_now(&mut self) {
+        // Nobody has sent the client where it goes next.
+        drop(self.reachability.take_referrer());
         let to = self.selector.choose(self.now(), rand::random()).map(address);
         let to = to.filter(|_| !self.reachability.is_limited());
         match to {

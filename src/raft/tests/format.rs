@@ -23,7 +23,7 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
     }
     cluster.leader().await;
     cluster.until_settled().await;
-    assert!(!cluster.node(1).inner.ctx.all_know_format(2), "server 3 does not");
+    assert!(!cluster.node(1).format_rises_soon(), "server 3 does not know it");
     cluster.commit_text(3, "an old server takes part").await;
     cluster.agree().await;
     assert_eq!([1, 2, 3].map(|node_id| cluster.format(node_id)), [1; 3]);
@@ -33,4 +33,19 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
     let is_raised = || [1, 2, 3].iter().all(|node_id| cluster.format(*node_id) == 2);
     cluster.wait("the format is not raised", is_raised).await;
     cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_cluster_begins_with_the_highest_format_of_its_founders() {
+    // In the second cluster, server 3 never starts.
+    for (founders, expected) in [(&[(1, 3), (2, 2), (3, 3)][..], 2), (&[(1, 3), (2, 3)][..], 3)] {
+        let mut cluster = Cluster::new(Backend::Memory, 3);
+        for (node_id, format) in founders {
+            cluster.start_knowing(*node_id, *format).await;
+        }
+        let is_founded = || cluster.node(1).inner.ctx.applied.facts().identity.is_some();
+        cluster.wait("the cluster is not founded", is_founded).await;
+        cluster.commit_text(1, "the first message").await;
+        assert_eq!(cluster.format(1), expected, "{founders:?}");
+    }
 }

@@ -38,7 +38,7 @@ pub(super) async fn current_node(state: &AdminState) -> Result<Arc<ServerContext
 async fn wait_for_format(ctx: &ServerContext) {
     let end = Instant::now() + TIMEOUT;
     while ctx.setup.state.read(|r| r.state.meta().format) < FORMAT
-        && (ctx.node.all_know_format() || ctx.started.elapsed() < CONNECT_TIME)
+        && (ctx.node.format_rises_soon() || ctx.started.elapsed() < CONNECT_TIME)
         && Instant::now() < end
     {
         tokio::time::sleep(POLL_INTERVAL).await;
