@@ -50,12 +50,18 @@ impl State {
         }
     }
 
+    /// The posts that a hook remembers, oldest first.
+    #[must_use]
+    pub(crate) fn recent_posts(&self, hook: DeviceId) -> &[RecentPost] {
+        let token = self.device(hook).and_then(|known| known.row.token.as_ref());
+        token.map_or(&[], |token| &token.posts)
+    }
+
     /// The post's result, derived from the state; `None` while it can still be applied. A post that
     /// was dropped as a repeat has succeeded.
     #[must_use]
     pub(crate) fn hook_outcome(&self, post: &HookPost) -> Option<Result<(), Refusal>> {
-        let token = self.device(post.device).and_then(|known| known.row.token.as_ref());
-        if token.is_some_and(|token| token.posts.iter().any(|recent| recent.id == post.id)) {
+        if self.recent_posts(post.device).iter().any(|recent| recent.id == post.id) {
             return Some(Ok(()));
         }
         let is_valid = |body: &Body| fits(body) && body.kind != KIND_NOTE && !body.is_change();

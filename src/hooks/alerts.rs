@@ -1,22 +1,38 @@
 //! The webhooks of Alertmanager and Grafana. Fields that all alerts of a group share are shown
 //! once; then each alert has a line with its own fields.
 
-use super::{Key, field, hash, items, join, scalar};
+use super::value::Value;
+use super::{Key, adds_to, combine, combine_unordered, hash, join};
 use jiff::Timestamp;
-use serde_json::Value;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 /// Annotations that are sentences, in the order in which they are shown.
 const SENTENCES: [&str; 3] = ["summary", "description", "message"];
 /// The fields with links, and their labels in the message.
-const LINKS: [(&str, &str); 4] = [
+const LINKS: [(&str, &str); 5] = [
     ("generatorURL", "source"),
     ("dashboardURL", "dashboard"),
     ("panelURL", "panel"),
     ("silenceURL", "silence"),
+    ("imageURL", "image"),
 ];
-/// How Grafana's default message begins. It only repeats the alerts.
-const DEFAULT_MESSAGES: [&str; 2] = ["**Firing**", "**Resolved**"];
+/// The labels and annotations that Grafana adds for its own use.
+const INTERNAL: [&str; 8] = [
+    "__alert_rule_uid__",
+    "__alert_rule_namespace_uid__",
+    "__alertImageToken__",
+    "__dashboardUid__",
+    "__orgId__",
+    "__panelId__",
+    "__value_string__",
+    "__values__",
+];
+/// The words that Grafana's default title and message add to the alerts.
+const TEMPLATE_WORDS: &str =
+    "FIRING RESOLVED Firing Resolved Labels Annotations Source Silence Dashboard Panel";
+/// A larger group is shown as JSON. Each alert takes about a kilobyte of memory.
+const ALERTS: usize = 10_000;
 
 type Pairs<'a> = BTreeMap<&'a str, String>;
 
@@ -26,82 +42,122 @@ struct Alert<'a> {
     /// Annotations, values and links.
     details: Pairs<'a>,
     time: String,
+    /// The fields that are not understood.
+    rest: String,
 }
 
 /// `None` if the document is not a group of alerts.
-pub(super) fn read(group: &Value) -> Option<(String, Key)> {
-    let listed = items(&group["alerts"]);
-    if listed.is_empty() || !listed.iter().all(|alert| alert["labels"].is_object()) {
-        return None;
-    }
-    let mut alerts: Vec<_> = listed.iter().map(|alert| Alert::new(alert, group)).collect();
+fn listed(group: &Value) -> Option<&[Value]> {
+    let alerts = group["alerts"].items();
+    let have_labels = alerts.iter().all(|alert| alert["labels"].is_object());
+    ((1..=ALERTS).contains(&alerts.len()) && have_labels).then_some(alerts)
+}
+
+/// `None` if the document is not a group of alerts.
+pub(super) fn read(group: &Value) -> Option<String> {
+    let listed = listed(group)?;
+    let all_resolved = group["status"].peek() == "resolved";
+    let mut alerts: Vec<_> = listed.iter().map(|alert| Alert::new(alert, all_resolved)).collect();
     alerts.sort_by_key(|alert| alert.resolved);
+    let is_firing = alerts.iter().any(|alert| !alert.resolved);
     let labels = take_common(alerts.iter_mut().map(|alert| &mut alert.labels).collect());
     let details = take_common(alerts.iter_mut().map(|alert| &mut alert.details).collect());
     let mut lines = vec![join([counts(&alerts), label_text(&labels)], " ")];
-    let message = field(group, "message");
-    if !DEFAULT_MESSAGES.iter().any(|default| message.starts_with(default)) {
-        lines.push(message.into_owned());
-    }
     lines.extend(sentences(&details));
     match alerts.as_slice() {
-        [only] => lines.push(only.time.clone()),
+        [only] => lines.extend([only.time.clone(), only.rest.clone()]),
         several => lines.extend(several.iter().map(Alert::text)),
     }
-    if let Some(more) = group["truncatedAlerts"].as_u64().filter(|more| *more > 0) {
-        lines.push(format!("- {more} more, which the sender left out"));
+    if let Ok(more) = group["truncatedAlerts"].peek().parse::<u64>() {
+        group.skip(&["truncatedAlerts"]);
+        lines.extend((more > 0).then(|| format!("- {more} more, which the sender left out")));
     }
     lines.extend(named(&details));
-    let sender = field(group, "externalURL");
-    if !sender.is_empty() && alerts.iter().any(|alert| !alert.resolved) {
+    let sender = group["externalURL"].take();
+    if !sender.is_empty() && is_firing {
         lines.push(format!("all alerts: {sender}"));
     }
-    Some((join(lines, "\n"), key(group, listed)))
+    let custom = custom_texts(group, &alerts, &lines);
+    lines.insert(1, custom);
+
+    skip_repeated(&group["groupLabels"], &labels);
+    skip_repeated(&group["commonLabels"], &labels);
+    skip_repeated(&group["commonAnnotations"], &details);
+    let (status, state) = if is_firing { ("firing", "alerting") } else { ("resolved", "ok") };
+    for (name, expected) in [("status", status), ("state", state), ("orgId", "1")] {
+        if group[name].peek() == expected {
+            group.skip(&[name]);
+        }
+    }
+    group.skip(&["receiver", "version", "groupKey"]);
+    Some(join(lines, "\n"))
 }
 
-/// The deduplication key. Ignores links, annotations and order, which differ between the two
-/// Alertmanagers of a high-availability pair.
-fn key(group: &Value, alerts: &[Value]) -> Key {
-    let identity = |alert: &Value| {
-        let labels = label_text(&pairs(&alert["labels"])).into();
-        let fields = ["fingerprint", "status", "startsAt"].map(|name| field(alert, name));
-        join(fields.into_iter().chain([labels]), "\n")
+/// Grafana's title and message, unless they only repeat the alerts, as its defaults do.
+fn custom_texts(group: &Value, alerts: &[Alert<'_>], lines: &[String]) -> String {
+    let resolved = alerts.iter().filter(|alert| alert.resolved).count();
+    let numbers = format!("{resolved} {}", alerts.len() - resolved);
+    let is_custom = |text: &&str| {
+        // The default message spells numbers differently, and names all labels and links.
+        let text = join(text.lines().filter(|line| !line.starts_with("Value: ")), "\n");
+        let links = group["alerts"].items().iter().map(|alert| alert["silenceURL"].peek());
+        let names = SENTENCES.into_iter().chain(["alertname url", TEMPLATE_WORDS, &numbers]);
+        adds_to(&text, lines.iter().map(String::as_str).chain(links).chain(names))
     };
-    let mut parts: Vec<_> = alerts.iter().map(identity).collect();
-    parts.sort_unstable();
-    parts.extend(["groupKey", "status"].map(|name| field(group, name).into_owned()));
-    let has_times = alerts.iter().all(|alert| time(alert, "startsAt").is_some());
-    let name = |alert: &Value| label_text(&pairs(&alert["labels"])) + &*field(alert, "startsAt");
-    let mut names: Vec<_> = alerts.iter().map(name).collect();
-    names.sort_unstable();
-    names.push(field(group, "groupKey").into_owned());
-    if has_times {
-        Key::Alerts { subject: hash(names), key: hash(parts) }
-    } else {
-        Key::Words(hash(parts))
+    let is_default = |text: &&str| text.starts_with(['[', '*']) && !is_custom(text);
+    let texts = [group["title"].take(), group["message"].take()];
+    join(texts.into_iter().filter(|text| !is_default(text)), "\n")
+}
+
+/// The deduplication key; `None` unless the document is a group of alerts that have their start.
+/// It ignores what differs between the two senders of a high-availability pair: their own hosts,
+/// the order of the alerts, and when a firing alert would expire.
+pub(super) fn key(group: &Value) -> Option<Key> {
+    let alerts = listed(group)?;
+    if !alerts.iter().all(|alert| time(&alert["startsAt"]).is_some()) {
+        return None;
     }
+    let name = |alert: &Value| combine(["labels", "startsAt"].map(|it| alert[it].digest(&[])));
+    let names = alerts.iter().map(name).chain([group["groupKey"].digest(&[])]);
+    let state = |alert: &Value| {
+        let source = alert["generatorURL"].peek();
+        let path = source.splitn(4, '/').nth(3).unwrap_or(source);
+        let end = if alert["status"].peek() == "firing" { "" } else { alert["endsAt"].peek() };
+        combine([alert.digest(&["generatorURL", "endsAt"]), hash([path, end])])
+    };
+    let states = alerts.iter().map(state).chain([group.digest(&["alerts", "externalURL"])]);
+    Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states) })
 }
 
 impl<'a> Alert<'a> {
-    fn new(alert: &'a Value, group: &Value) -> Self {
-        let resolved = alert.get("status").unwrap_or(&group["status"]) == "resolved";
-        let mut details = pairs(&alert["annotations"]);
-        let links = LINKS.map(|(key, name)| (name, field(alert, key).into_owned()));
-        let values = ("values", label_text(&pairs(&alert["values"])));
-        for (name, value) in links.into_iter().chain([values]) {
-            if !(value.is_empty() || resolved && name == "silence") {
-                details.entry(name).or_insert(value);
+    fn new(alert: &'a Value, all_resolved: bool) -> Self {
+        let resolved = match alert["status"].peek() {
+            "firing" | "resolved" => alert["status"].take() == "resolved",
+            _ => all_resolved,
+        };
+        let labels = take_pairs(&alert["labels"]);
+        let mut details = take_pairs(&alert["annotations"]);
+        for (field, name) in LINKS {
+            if resolved && name == "silence" {
+                alert.skip(&[field]);
+            } else {
+                take_into(&mut details, name, &alert[field]);
             }
         }
-        let time = match (time(alert, "startsAt"), time(alert, "endsAt")) {
-            (Some(start), _) if !resolved => start.strftime("since %F %R UTC").to_string(),
-            (Some(start), Some(end)) if start <= end => {
-                let lasted = jiff::SignedDuration::from_secs(end.as_second() - start.as_second());
-                format!("after {lasted:#}")
+        if let Entry::Vacant(entry) = details.entry("values") {
+            let values = take_pairs(&alert["values"]);
+            if !values.is_empty() {
+                entry.insert(label_text(&values));
+                alert.skip(&["valueString"]);
             }
-            _ => String::new(),
-        };
-        Self { resolved, labels: pairs(&alert["labels"]), details, time }
+        }
+        let time = take_time(alert, resolved);
+        // It is a hash of the labels.
+        alert.skip(&["fingerprint"]);
+        if alert["orgId"].peek() == "1" {
+            alert.skip(&["orgId"]);
+        }
+        Self { resolved, labels, details, time, rest: alert.take_rest() }
     }
 
     /// Formats the alert as a list item.
@@ -109,20 +165,58 @@ impl<'a> Alert<'a> {
         let status = if self.resolved { "- resolved" } else { "- firing" };
         let head = join([join([status, &self.time], " "), label_text(&self.labels)], ": ");
         let lines = [head].into_iter().chain(sentences(&self.details)).chain(named(&self.details));
-        join(lines, "\n").replace('\n', "\n  ")
+        join(lines.chain([self.rest.clone()]), "\n").replace('\n', "\n  ")
     }
 }
 
 /// Go writes the year 1 for a time that is not set.
-fn time(alert: &Value, name: &str) -> Option<Timestamp> {
-    field(alert, name).parse().ok().filter(|time| *time > Timestamp::UNIX_EPOCH)
+fn time(value: &Value) -> Option<Timestamp> {
+    value.peek().parse().ok().filter(|time| *time > Timestamp::UNIX_EPOCH)
 }
 
-/// Names that begin with two underscores are internal.
-fn pairs(object: &Value) -> Pairs<'_> {
-    let all = object.as_object().into_iter().flatten();
-    let all = all.map(|(name, value)| (name.as_str(), scalar(value).into_owned()));
-    all.filter(|(name, value)| !name.starts_with("__") && !value.is_empty()).collect()
+/// Since when an alert fires, or how long it has fired. Other times are not taken.
+fn take_time(alert: &Value, resolved: bool) -> String {
+    for name in ["startsAt", "endsAt"] {
+        if alert[name].peek().starts_with("0001-") {
+            alert.skip(&[name]);
+        }
+    }
+    let text = match (time(&alert["startsAt"]), time(&alert["endsAt"])) {
+        (Some(start), _) if !resolved => start.strftime("since %F %R UTC").to_string(),
+        (Some(start), Some(end)) if start <= end => {
+            let lasted = jiff::SignedDuration::from_secs(end.as_second() - start.as_second());
+            format!("after {lasted:#}")
+        }
+        _ => return String::new(),
+    };
+    alert.skip(&["startsAt", "endsAt"]);
+    text
+}
+
+fn take_pairs(object: &Value) -> Pairs<'_> {
+    object.skip(&INTERNAL);
+    let mut pairs = Pairs::new();
+    for (name, value) in object.fields() {
+        take_into(&mut pairs, name, value);
+    }
+    pairs
+}
+
+/// Takes a text that was not skipped, unless its name is in use.
+fn take_into<'a>(pairs: &mut Pairs<'a>, name: &'a str, value: &Value) {
+    if !value.peek().is_empty() && value.has_rest() {
+        pairs.entry(name).or_insert_with(|| value.take().to_owned());
+    }
+}
+
+/// Skips the fields of a group's summary that its alerts have, too.
+fn skip_repeated(summary: &Value, shown: &Pairs<'_>) {
+    summary.skip(&INTERNAL);
+    for (name, value) in summary.fields() {
+        if shown.get(name.as_str()).is_some_and(|text| text == value.peek()) {
+            value.take();
+        }
+    }
 }
 
 /// Removes and returns the pairs that all maps share.

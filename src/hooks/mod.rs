@@ -1,17 +1,42 @@
-//! Turns the body of a webhook request into messages, and into a key by which repeats are
-//! recognized. The format is detected from the body's structure. Sans-IO.
+//! Turns a webhook request into messages, and into a key by which its copies are recognized. The
+//! format is detected from the body's structure. Sans-IO.
 
 mod alerts;
-pub(crate) mod rounds;
+mod charset;
+pub(crate) mod duplicates;
+mod form;
 pub(crate) mod secret;
 mod slack;
 pub(crate) mod split;
+mod value;
 
 #[cfg(test)]
 mod tests;
 
-use serde_json::Value;
-use std::borrow::Cow;
+use crate::limits;
+use std::collections::BTreeSet;
+use value::{Parser, Value};
+
+/// The fields in which other chats and push services take a text without markup.
+const PLAIN_TEXTS: [&str; 3] = ["message", "content", "msg"];
+/// A summary with more words is not compared with the text that it stands for.
+const SUMMARY_WORDS: usize = 50_000;
+
+/// What matters of an HTTP request.
+#[derive(Default)]
+pub(crate) struct Request {
+    /// The beginning of the body.
+    pub body: Vec<u8>,
+    /// Bytes of the body that were not kept.
+    pub dropped: usize,
+    /// A hash of those bytes and of the query, which are not shown.
+    pub unshown: u64,
+    pub content_type: String,
+    /// The header that names the kind of event, as `name: value`; empty if there is none.
+    pub event: String,
+    /// The secret part of the URL.
+    pub token: String,
+}
 
 /// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +46,8 @@ pub(crate) struct Post {
     pub key: Key,
 }
 
-/// The deduplication key, which is the same for all copies of a request.
+/// The deduplication key, which is the same for all copies of a request. It is computed from the
+/// request, because different requests can have the same text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
     /// Identifies an event: if the same thing happens again, it has another key.
@@ -29,61 +55,98 @@ pub(crate) enum Key {
     /// The state of the alerts that `subject` names. They may fire again with their old start, so
     /// only a repeat of their last state is a copy.
     Alerts { subject: u64, key: u64 },
-    /// A hash of the text, which a later event may use again. See [`rounds`].
-    Words(u64),
+    /// A hash of the content, which a later event may have again.
+    Content(u64),
 }
 
-/// Reads a request's body, of which `dropped` further bytes were not kept. `None` if it has no
-/// text. A body in an unknown format is shown as it is, because refusing it would lose the alert.
-#[must_use]
-pub(crate) fn read(body: &[u8], dropped: usize) -> Option<Post> {
-    // Follows a byte order mark, and replaces invalid bytes.
-    let (body, ..) = encoding_rs::UTF_8.decode(body);
-    let (text, key) = match document(&body) {
-        Some(document) => alerts::read(&document)
-            .or_else(|| slack::read(&document))
-            .or_else(|| titled(&document).map(words))
-            .or_else(|| has_content(&document).then(|| words(document.to_string())))?,
-        None => words(body.into_owned()),
-    };
-    let texts = split::into_entry(text.replace("\r\n", "\n").trim_matches('\n'), dropped);
-    (!texts.is_empty()).then_some(Post { texts, key })
-}
-
-/// The JSON object that is the body, or its form field `payload`. The content type is ignored:
-/// `curl -d` declares every body a form without encoding it.
-fn document(body: &str) -> Option<Value> {
-    let object = |text: &str| serde_json::from_str(text).ok().filter(Value::is_object);
-    let in_form = || {
-        let mut fields = form_urlencoded::parse(body.as_bytes());
-        object(&fields.find(|(name, _)| name == "payload")?.1)
-    };
-    // No line of JSON begins like a boundary.
-    let in_multipart = || {
-        let mut parts = body.strip_prefix("--")?.split("\r\n--");
-        let part = parts.find(|part| part.contains(" name=\"payload\""))?;
-        object(part.split_once("\r\n\r\n")?.1)
-    };
-    object(body.strip_prefix("payload=").unwrap_or(body)).or_else(in_form).or_else(in_multipart)
-}
-
-/// Title and text from the fields that other chats and push services use.
-fn titled(document: &Value) -> Option<String> {
-    let text = ["message", "content"].iter().find_map(|name| document[name].as_str())?;
-    Some(join([&*field(document, "title"), text], "\n")).filter(|_| !text.trim().is_empty())
-}
-
-fn has_content(value: &Value) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(has_content),
-        Value::Object(fields) => fields.values().any(has_content),
-        other => !scalar(other).is_empty(),
+impl Key {
+    /// What the post is about.
+    #[must_use]
+    pub(crate) const fn subject(self) -> u64 {
+        let (Self::Event(subject) | Self::Alerts { subject, .. } | Self::Content(subject)) = self;
+        subject
     }
 }
 
-fn words(text: String) -> (String, Key) {
-    let key = Key::Words(hash([&text]));
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unreadable {
+    NoText,
+    UnknownCharset,
+}
+
+/// Reads a request. A body in an unknown format is shown as it is, because refusing it would lose
+/// the alert.
+pub(crate) fn read(request: &Request) -> Result<Post, Unreadable> {
+    let charset = charset::declared(&request.content_type).ok_or(Unreadable::UnknownCharset)?;
+    let body = charset::decode(&request.body, charset);
+    // The content type does not decide: `curl -d` declares every body a form without encoding it.
+    let json = Parser::new().object(body.strip_prefix("payload=").unwrap_or(&body));
+    let (text, key) = if let Some(json) = json {
+        read_document(&json, Value::json)
+    } else if let Some(form) = form::read(request, charset) {
+        read_document(&form, Value::take_rest)
+    } else {
+        (body, Key::Content(hash([&request.body[..], charset.name().as_bytes()])))
+    };
+    let mut text = text.replace("\r\n", "\n");
+    if !request.event.is_empty() {
+        text.insert_str(0, &format!("{}\n", request.event));
+    }
+    let parts = split::into_entry(text.trim_matches('\n'), request.dropped);
+    if parts.is_empty() {
+        return Err(Unreadable::NoText);
+    }
+    let texts = parts.iter().map(|part| secret::redact(part, &request.token)).collect();
+    let key = match key {
+        Key::Content(content) => {
+            Key::Content(combine([content, request.unshown, hash([&request.event])]))
+        }
+        other => other,
+    };
+    Ok(Post { texts, key })
+}
+
+/// The text of a known format with the fields that it has left over, or else what `whole` makes of
+/// the document.
+fn read_document(document: &Value, whole: fn(&Value) -> String) -> (String, Key) {
+    let key = alerts::key(document).unwrap_or_else(|| Key::Content(document.digest(&[])));
+    let known =
+        alerts::read(document).or_else(|| slack::read(document)).or_else(|| titled(document));
+    let text = match known {
+        // The end of a long text may be cut.
+        Some(text) if text.len() > limits::BODY_BYTES => join([document.take_rest(), text], "\n"),
+        Some(text) => join([text, document.take_rest()], "\n"),
+        None if document.has_rest() => whole(document),
+        None => String::new(),
+    };
     (text, key)
+}
+
+/// Title and text in the formats of Discord and of push services.
+fn titled(document: &Value) -> Option<String> {
+    let text = PLAIN_TEXTS.iter().map(|name| &document[*name]).find(|text| text.is_text())?;
+    document.skip(&["tts", "wait", "avatar_url", "allowed_mentions"]);
+    Some(join([document["title"].take(), text.take_untrimmed()], "\n"))
+}
+
+/// Whether `summary` has a word that none of `texts` has. Senders repeat their content in
+/// summaries, but some put more there.
+fn adds_to<'a>(summary: &str, texts: impl IntoIterator<Item = &'a str>) -> bool {
+    fn words(text: &str) -> impl Iterator<Item = &str> {
+        let is_sign = |c: char| c.is_whitespace() || c.is_ascii_punctuation();
+        text.split(is_sign).filter(|word| !word.is_empty())
+    }
+    if words(summary).nth(SUMMARY_WORDS).is_some() {
+        return true;
+    }
+    let mut missing: BTreeSet<_> = words(summary).collect();
+    let mut present = texts.into_iter().flat_map(words);
+    while !missing.is_empty()
+        && let Some(word) = present.next()
+    {
+        missing.remove(word);
+    }
+    !missing.is_empty()
 }
 
 /// A hash that is stable across servers and versions.
@@ -98,26 +161,16 @@ pub(crate) fn hash(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
     u64::from_le_bytes(first)
 }
 
-/// A string, number or boolean as text; empty for anything else.
-fn scalar(value: &Value) -> Cow<'_, str> {
-    match value {
-        Value::String(text) => text.trim().into(),
-        Value::Number(_) | Value::Bool(_) => value.to_string().into(),
-        _ => "".into(),
-    }
+/// A hash of hashes.
+fn combine(hashes: impl IntoIterator<Item = u64>) -> u64 {
+    hash(hashes.into_iter().map(u64::to_le_bytes))
 }
 
-fn field<'a>(object: &'a Value, name: &str) -> Cow<'a, str> {
-    scalar(&object[name])
-}
-
-/// The items of a list. Some senders give a single item without the list.
-fn items(value: &Value) -> &[Value] {
-    match value {
-        Value::Array(items) => items,
-        Value::Object(_) => std::slice::from_ref(value),
-        _ => &[],
-    }
+/// A hash of hashes whose order means nothing.
+fn combine_unordered(hashes: impl Iterator<Item = u64>) -> u64 {
+    let mut hashes: Vec<_> = hashes.collect();
+    hashes.sort_unstable();
+    combine(hashes)
 }
 
 /// Joins the parts that are not empty.

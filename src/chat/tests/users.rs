@@ -13,6 +13,8 @@ use crate::chat::refusal::Refusal;
 use crate::chat::scripts::{self, device, seeds, user};
 use crate::chat::state::{EDITS_FORMAT, FORMAT, State};
 use crate::chat::write::RoomRole;
+use crate::hooks::Key;
+use crate::hooks::duplicates::{Identity, identify};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 
@@ -188,6 +190,33 @@ fn an_alert_is_posted_once_and_again_after_it_was_resolved() {
     (100..1000).for_each(|id| assert_eq!(post(&mut state, id, id, id), Ok(true)));
     let token = state.device(device(BOT)).unwrap().row.token.as_ref().unwrap();
     assert_eq!(token.posts.len(), RECENT_POSTS);
+}
+
+#[test]
+fn a_text_is_shown_once_whenever_it_differs_from_the_last_one_shown() {
+    seeds(100, |rng| {
+        let (mut state, mut last_shown) = (team(FORMAT), None);
+        for _ in 0..30 {
+            // Copies of one or two texts are on their way at once, and are applied in any order.
+            let texts: [u64; 2] = [rng.random_range(0..3), rng.random_range(0..3)];
+            let (posts, now_ms) = (state.recent_posts(device(BOT)), state.meta.last_at_ms);
+            let identities = texts.map(|text| identify(Key::Content(text), posts, now_ms));
+            let mut missing: Vec<_> =
+                texts.into_iter().filter(|it| last_shown != Some(*it)).collect();
+            missing.dedup();
+            for at in [0, 1, rng.random_range(0..2), rng.random_range(0..2)] {
+                let Some(Identity { subject, key }) = identities[at] else { continue };
+                if post(&mut state, rng.random(), subject, key).unwrap() {
+                    assert_eq!(missing.remove(0), texts[at]);
+                    last_shown = Some(texts[at]);
+                }
+            }
+            assert!(missing.is_empty(), "{missing:?}");
+        }
+        let (text, later_ms) =
+            (Key::Content(last_shown.unwrap()), state.meta.last_at_ms + WINDOW_MS);
+        assert!(identify(text, state.recent_posts(device(BOT)), later_ms).is_some());
+    });
 }
 
 #[test]

@@ -9,14 +9,13 @@ use super::audit::Entry;
 use super::context::ServerContext;
 use super::listener::ClientListener;
 use super::login_limits::{LoginPermit, PendingLogins};
-use crate::hooks::rounds::Rounds;
 use crate::limits;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use rejection::Rejection;
 use std::convert::Infallible;
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
@@ -44,10 +43,9 @@ struct Hooks {
     requests: Semaphore,
     /// One permit for each byte.
     bodies: Semaphore,
-    /// One permit, since parsed JSON needs many times the memory of its text.
+    /// One permit, since a parsed body needs several times the memory of its text.
     parser: Arc<Semaphore>,
     posts: Semaphore,
-    rounds: Mutex<Rounds>,
 }
 
 /// The slot of a connection that has not shown a valid URL.
@@ -81,7 +79,6 @@ pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, ta
         bodies: Semaphore::new(BODIES_BYTES),
         parser: Arc::new(Semaphore::new(1)),
         posts: Semaphore::new(POSTS),
-        rounds: Mutex::default(),
     });
     rejection::register_metrics();
     while let Some((stream, peer)) = stop.run_until_cancelled(hooks.listener.accept()).await {

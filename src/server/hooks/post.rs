@@ -4,10 +4,10 @@ use super::Hooks;
 use super::rejection::Rejection;
 use crate::chat::command::{AccountCommand, Command, HookPost};
 use crate::chat::message::Body;
-use crate::hooks::rounds::AcceptedPost;
+use crate::hooks::duplicates::{Identity, identify};
 use crate::hooks::secret::Credential;
-use crate::hooks::{Key, Post, hash};
-use crate::server::context::{ServerContext, lock};
+use crate::hooks::{Key, Post};
+use crate::server::context::ServerContext;
 use crate::store::disk::DiskRoom;
 use crate::wire::log;
 use std::time::{Duration, Instant};
@@ -16,8 +16,8 @@ use tokio::time::{sleep_until, timeout};
 /// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
 /// long.
 const EVENT_WINDOW: Duration = Duration::from_secs(300);
-/// Deduplication window for identical texts. A job that runs every minute is posted every time.
-const WORDS_WINDOW: Duration = Duration::from_secs(50);
+/// Deduplication window for other requests. A job that runs every minute is posted every time.
+const CONTENT_WINDOW: Duration = Duration::from_secs(50);
 /// Outlasts an election, and is shorter than the timeouts of senders.
 const COMMIT_TIME: Duration = Duration::from_secs(5);
 /// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
@@ -42,36 +42,47 @@ pub(super) async fn authorize(ctx: &ServerContext, hook: Credential) -> Result<(
 /// Succeeds once a majority has the post, or an earlier copy of it.
 pub(super) async fn publish(
     hooks: &Hooks,
-    Credential { device, token_hash }: Credential,
+    hook: Credential,
     post: Post,
     window: Option<Duration>,
 ) -> Result<(), Rejection> {
-    let (key, round, window) = match post.key {
-        Key::Event(key) | Key::Alerts { key, .. } => (key, 0, window.unwrap_or(EVENT_WINDOW)),
-        Key::Words(words) => {
-            let round = lock(&hooks.rounds).of(device, words, Instant::now());
-            (hash([words, round].map(u64::to_le_bytes)), round, window.unwrap_or(WORDS_WINDOW))
+    let window = window.unwrap_or(match post.key {
+        Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
+        Key::Content(_) => CONTENT_WINDOW,
+    });
+    let committed = async {
+        match command(&hooks.ctx, hook, post, window).await? {
+            Some(command) => commit(hooks, &command).await,
+            None => Ok(()),
         }
     };
+    timeout(COMMIT_TIME, committed).await.map_err(|_| Rejection::NoMajority)?
+}
+
+/// `None` for a copy. Submitting it would evict another one from the hook's recent posts.
+async fn command(
+    ctx: &ServerContext,
+    Credential { device, token_hash }: Credential,
+    post: Post,
+    window: Duration,
+) -> Result<Option<HookPost>, Rejection> {
     let id = rand::random();
-    let key = if window.is_zero() { id } else { key };
+    let identity = if window.is_zero() {
+        Some(Identity { subject: post.key.subject(), key: id })
+    } else {
+        // Another server may have acknowledged a post that this one has not applied yet.
+        ctx.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
+        let now_ms = ctx.node.now_ms();
+        ctx.setup.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms))
+    };
+    let Some(Identity { subject, key }) = identity else { return Ok(None) };
     let bodies = post.texts.into_iter().map(Body::text).collect();
     let window_ms = window.as_secs() * 1000;
-    let subject = if let Key::Alerts { subject, .. } = post.key { subject } else { key };
-    let command = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
-    timeout(COMMIT_TIME, commit(hooks, &command)).await.map_err(|_| Rejection::NoMajority)??;
-    if let Key::Words(words) = post.key {
-        let until = Instant::now() + window;
-        lock(&hooks.rounds).add(AcceptedPost { hook: device, words, round, until });
-    }
-    Ok(())
+    Ok(Some(HookPost { device, token_hash, id, subject, key, window_ms, bodies }))
 }
 
 async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
     let (ctx, _turn) = (&hooks.ctx, hooks.posts.acquire().await);
-    if is_copy(ctx, post) {
-        return Ok(());
-    }
     if ctx.node.room() != DiskRoom::Enough {
         return Err(Rejection::DiskFull);
     }
@@ -92,15 +103,4 @@ async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
             sleep_until(submit_at.into()).await;
         }
     }
-}
-
-/// Whether apply would drop the post. Submitting it would evict another one from the hook's recent
-/// posts.
-fn is_copy(ctx: &ServerContext, post: &HookPost) -> bool {
-    let now_ms = ctx.node.now_ms();
-    ctx.setup.state.read(|r| {
-        let token = r.state.device(post.device).and_then(|known| known.row.token.as_ref());
-        let mut posts = token.iter().flat_map(|token| &token.posts);
-        posts.any(|recent| recent.key == post.key && now_ms < recent.until_ms)
-    })
 }

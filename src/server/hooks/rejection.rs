@@ -3,6 +3,7 @@
 //! failure.
 
 use crate::chat::refusal::Refusal;
+use crate::hooks::Unreadable;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
@@ -18,6 +19,8 @@ pub(super) enum Rejection {
     Method,
     #[error("send the body without compression")]
     Encoding,
+    #[error("the charset in Content-Type is not known: send the body as UTF-8")]
+    Charset,
     #[error("window must be a number of seconds from 0 to 86400")]
     Window,
     #[error("the request has no text: put the message into its body")]
@@ -38,13 +41,22 @@ impl From<Refusal> for Rejection {
     }
 }
 
+impl From<Unreadable> for Rejection {
+    fn from(why: Unreadable) -> Self {
+        match why {
+            Unreadable::NoText => Self::Empty,
+            Unreadable::UnknownCharset => Self::Charset,
+        }
+    }
+}
+
 impl Rejection {
     const fn status(self) -> StatusCode {
         match self {
             Self::Unknown => StatusCode::NOT_FOUND,
             Self::Refused(_) => StatusCode::FORBIDDEN,
             Self::Method => StatusCode::METHOD_NOT_ALLOWED,
-            Self::Encoding => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            Self::Encoding | Self::Charset => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             Self::Window | Self::Empty | Self::Incomplete => StatusCode::BAD_REQUEST,
             Self::Busy | Self::NoMajority | Self::DiskFull => StatusCode::SERVICE_UNAVAILABLE,
         }

@@ -3,17 +3,17 @@
 use super::Hooks;
 use super::post::{authorize, publish};
 use super::rejection::Rejection;
-use crate::hooks::secret::Credential;
+use crate::hooks::secret::{self, Credential};
 use crate::hooks::{Key, Post, hash};
 use axum::http::request::Parts;
-use axum::http::{Method, Request, header};
+use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, SemaphorePermit};
 
-/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only counted.
+/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only hashed.
 const BODY_BYTES: usize = 4 * 1024 * 1024;
 const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
 
@@ -30,6 +30,8 @@ pub(super) async fn handle(
             admitted.notify_one();
             execute(hooks, *credential, &head, &mut body).await
         }
+        // Reading the body would ask the sender for it.
+        Err(rejection) if head.headers.contains_key(header::EXPECT) => return Err(*rejection),
         Err(rejection) => Err(*rejection),
     };
     // Closing with unread input would reset the connection and lose the answer.
@@ -55,16 +57,34 @@ async fn execute(
     head: &Parts,
     body: &mut Incoming,
 ) -> Result<(), Rejection> {
-    let encoding = head.headers.get(header::CONTENT_ENCODING);
-    if encoding.is_some_and(|name| ["gzip", "deflate", "br", "zstd"].iter().any(|it| name == it)) {
+    if is_compressed(&head.headers) {
         return Err(Rejection::Encoding);
     }
     let window = window(head.uri.query().unwrap_or_default())?;
-    let (mut post, _memory) = read(hooks, body).await?;
+    let (mut post, _memory) = read(hooks, head, body).await?;
     if let Some(key) = head.headers.get("idempotency-key").filter(|key| !key.is_empty()) {
         post.key = Key::Event(hash([key]));
     }
     publish(hooks, credential, post, window).await
+}
+
+/// Whether the body has any content coding. Some senders put their charset into that header.
+fn is_compressed(headers: &HeaderMap) -> bool {
+    let values = headers.get_all(header::CONTENT_ENCODING).iter();
+    let mut codings = values.flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    codings.any(|coding| {
+        let coding = coding.trim_ascii().to_ascii_lowercase();
+        let is_charset = encoding_rs::Encoding::for_label(&coding).is_some();
+        !(is_charset || matches!(&coding[..], b"" | b"identity" | b"none"))
+    })
+}
+
+/// The header that says what happened, such as `X-GitHub-Event`. The bodies of two kinds of events
+/// can be the same.
+fn event(headers: &HeaderMap) -> Option<String> {
+    let names_event = |name: &str| name.ends_with("-event") || name == "x-event-key";
+    let (name, value) = headers.iter().find(|(name, _)| names_event(name.as_str()))?;
+    Some(format!("{name}: {}", String::from_utf8_lossy(value.as_bytes())))
 }
 
 /// The parameter `window` of a query.
@@ -78,6 +98,7 @@ fn window(query: &str) -> Result<Option<Duration>, Rejection> {
 /// Reads and parses the body. The permit accounts for its memory.
 async fn read<'a>(
     hooks: &'a Hooks,
+    head: &Parts,
     body: &mut Incoming,
 ) -> Result<(Post, SemaphorePermit<'a>), Rejection> {
     let reserve = |bytes: usize| {
@@ -85,17 +106,30 @@ async fn read<'a>(
         hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
     };
     let (mut kept, mut dropped, mut memory) = (Vec::new(), 0_usize, reserve(0)?);
+    let mut overflow = blake3::Hasher::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
         let (fits, over) = data.split_at(data.len().min(BODY_BYTES - kept.len()));
         memory.merge(reserve(fits.len())?);
         kept.extend_from_slice(fits);
+        overflow.update(over);
         dropped = dropped.saturating_add(over.len());
     }
+    let query = head.uri.query().unwrap_or_default().split('&');
+    let query = query.filter(|pair| !pair.is_empty() && !pair.starts_with("window="));
+    let content_type = head.headers.get(header::CONTENT_TYPE).map(|value| value.as_bytes());
+    let request = crate::hooks::Request {
+        body: kept,
+        dropped,
+        unshown: hash(query.chain([overflow.finalize().to_hex().as_str()])),
+        content_type: String::from_utf8_lossy(content_type.unwrap_or_default()).into_owned(),
+        event: event(&head.headers).unwrap_or_default(),
+        token: secret::split(head.uri.path()).ok_or(Rejection::Unknown)?.1.to_owned(),
+    };
     let turn = Arc::clone(&hooks.parser).acquire_owned().await;
     let parsed = tokio::task::spawn_blocking(move || {
         let _turn = turn;
-        crate::hooks::read(&kept, dropped)
+        crate::hooks::read(&request)
     });
-    Ok((parsed.await.map_err(|_| Rejection::Busy)?.ok_or(Rejection::Empty)?, memory))
+    Ok((parsed.await.map_err(|_| Rejection::Busy)??, memory))
 }

@@ -42,6 +42,35 @@ fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
 }
 
 #[test]
+fn a_text_that_comes_back_is_shown_whichever_server_gets_it() {
+    let mut hooked = Hooked::start(Cluster::of(3));
+    let path = format!("{}?window=600", hooked.path);
+    for (id, text) in [(1, "down"), (2, "up"), (3, "down"), (1, "down"), (3, "up")] {
+        deliver(hooked.address(id), &path, "", text);
+    }
+    hooked.cluster.kill(3);
+    start_server(&mut hooked.cluster, 3);
+    for (id, text) in [(3, "up"), (3, "down"), (1, "down"), (2, "down")] {
+        deliver(hooked.address(id), &path, "", text);
+    }
+    assert_eq!(hooked.texts(1), ["down", "up", "down", "up", "down"]);
+}
+
+#[test]
+fn headers_and_the_query_count_and_the_url_is_not_shown() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let (to, path) = (hooked.address(1), &hooked.path);
+    deliver(to, path, "X-GitHub-Event: ping\r\n", path);
+    deliver(to, path, "Content-Type: text/plain; charset=utf-16be\r\n", "\0u\0p");
+    for host in ["db1", "db2"] {
+        deliver(to, &format!("{path}?host={host}"), "", "down");
+    }
+    let texts = hooked.texts(1);
+    assert!(texts[0].starts_with("x-github-event: ping\n/hooks/") && texts[0].contains("[secret]"));
+    assert_eq!(texts[1..], ["up", "down", "down"]);
+}
+
+#[test]
 fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let hooked = Hooked::start(Cluster::of(1));
     let (to, path) = (hooked.address(1), &hooked.path);
@@ -77,6 +106,9 @@ fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
         (format!("POST {path}"), "", "", 400),
         (format!("POST {path}?window=soon"), "", "text", 400),
         (format!("POST {path}"), "Content-Encoding: gzip\r\n", "text", 415),
+        (format!("POST {path}"), "Content-Encoding: identity, X-GZIP\r\n", "text", 415),
+        (format!("POST {path}"), "Content-Type: text/plain; charset=utf-7\r\n", "text", 415),
+        (format!("POST {path}x"), "Expect: 100-continue\r\n", "", 404),
     ] {
         assert_eq!(request(to, &line, headers, body).unwrap().0, status, "{line}");
     }

@@ -1,0 +1,129 @@
+//! Bodies that are forms: URL-encoded, or multipart.
+
+use super::value::{Field, Parser, Value};
+use super::{PLAIN_TEXTS, Request, charset, hash};
+use encoding_rs::Encoding;
+use memchr::memmem;
+
+/// The fields in which Slack and Discord take their JSON.
+const PAYLOADS: [&str; 2] = ["payload", "payload_json"];
+
+struct Form {
+    parser: Parser,
+    fields: Vec<Field>,
+    has_payload: bool,
+}
+
+/// `None` if the body is no form.
+pub(super) fn read(request: &Request, charset: &'static Encoding) -> Option<Value> {
+    let mut form = Form { parser: Parser::new(), fields: Vec::new(), has_payload: false };
+    let body = request.body.trim_ascii();
+    if body.starts_with(b"--") {
+        form.add_parts(body, charset)?;
+    } else {
+        let is_form = !request.content_type.starts_with("text/") && is_encoded(body);
+        if !is_form && !pairs(body).any(|(name, _)| name == b"payload") {
+            return None;
+        }
+        let decode = |encoded| charset::decode(&percent_decode(encoded), charset);
+        for (name, value) in pairs(body) {
+            form.add(decode(name), decode(value))?;
+        }
+        if !is_form && !form.has_payload {
+            return None;
+        }
+    }
+    Some(form.parser.document(form.fields))
+}
+
+impl Form {
+    fn add(&mut self, name: String, text: String) -> Option<()> {
+        if PAYLOADS.contains(&name.as_str())
+            && let Some(payload) = self.parser.object(&text)
+        {
+            self.fields.extend(payload.into_fields());
+            self.has_payload = true;
+        } else {
+            self.fields.push((name, self.parser.text(text)?));
+        }
+        Some(())
+    }
+
+    /// Adds the parts of a multipart body, whose first line is the delimiter. The last part may be
+    /// cut.
+    fn add_parts(&mut self, body: &[u8], charset: &'static Encoding) -> Option<()> {
+        let (first_line, mut rest) = split_once(body, b"\r\n")?;
+        let delimiter = [&b"\r\n"[..], first_line].concat();
+        while !matches!(rest, b"" | b"--") {
+            let (part, after) = split_once(rest, &delimiter).unwrap_or((rest, &[]));
+            let (headers, content) = split_once(part, b"\r\n\r\n")?;
+            let headers = charset::decode(headers, charset).replace("\r\n", ";");
+            let name = charset::parameter(&headers, "name")?;
+            let own_charset = charset::parameter(&headers, "charset")
+                .map_or(Some(charset), |_| charset::declared(&headers));
+            let text = match own_charset {
+                Some(own) if !(own.is_ascii_compatible() && content.contains(&0)) => {
+                    charset::decode(content, own)
+                }
+                _ => format!("({} bytes, checksum {:016x})", content.len(), hash([content])),
+            };
+            if let Some(file) = charset::parameter(&headers, "filename")
+                && !PAYLOADS.contains(&name)
+            {
+                self.add("filename".to_owned(), file.to_owned())?;
+            }
+            self.add(name.to_owned(), text)?;
+            rest = after;
+        }
+        Some(())
+    }
+}
+
+/// Whether the body has the shape of a form, and reading it as one makes a difference. A text such
+/// as `load=5` stays as it is.
+fn is_encoded(body: &[u8]) -> bool {
+    let in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_-.[]%".contains(byte);
+    let is_pair = |pair: &[u8]| {
+        split_once(pair, b"=").is_some_and(|(name, _)| !name.is_empty() && name.iter().all(in_name))
+    };
+    let is_text =
+        |name: &[u8]| name == b"text" || PLAIN_TEXTS.iter().any(|it| it.as_bytes() == name);
+    let has_escapes = body.iter().any(|byte| matches!(byte, b'%' | b'+'));
+    !body.iter().any(u8::is_ascii_whitespace)
+        && body.split(|byte| *byte == b'&').all(|pair| pair.is_empty() || is_pair(pair))
+        && (has_escapes || pairs(body).any(|(name, _)| is_text(name)))
+}
+
+fn pairs(body: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
+    let pairs = body.split(|byte| *byte == b'&').filter(|pair| !pair.is_empty());
+    pairs.map(|pair| split_once(pair, b"=").unwrap_or((&[], pair)))
+}
+
+/// Returns bytes, since `form_urlencoded` knows only UTF-8.
+fn percent_decode(mut encoded: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(encoded.len());
+    while let Some((&byte, rest)) = encoded.split_first() {
+        encoded = rest;
+        if byte == b'%'
+            && let Some((digits, rest)) = rest.split_at_checked(2)
+            && let Some(escaped) = number(digits, 16)
+        {
+            bytes.push(escaped);
+            encoded = rest;
+        } else {
+            bytes.push(if byte == b'+' { b' ' } else { byte });
+        }
+    }
+    bytes
+}
+
+/// The byte that these digits stand for.
+pub(super) fn number(digits: &[u8], radix: u32) -> Option<u8> {
+    let digits = str::from_utf8(digits).ok().filter(|digits| !digits.starts_with('+'))?;
+    u8::from_str_radix(digits, radix).ok()
+}
+
+fn split_once<'a>(bytes: &'a [u8], at: &[u8]) -> Option<(&'a [u8], &'a [u8])> {
+    let start = memmem::find(bytes, at)?;
+    Some((&bytes[..start], &bytes[start + at.len()..]))
+}

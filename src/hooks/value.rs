@@ -1,0 +1,294 @@
+//! The fields of a JSON body or a form. A format takes the values that it understands, and the rest
+//! is shown by name, so that none can get lost. Unlike `serde_json::Value`, the tree has a bounded
+//! size, and keeps the order of fields, repeated names and all digits.
+
+use super::{combine, combine_unordered, hash, join, secret};
+use serde::de::IgnoredAny;
+use std::borrow::Cow;
+use std::ops::Index;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Values in one body: 4 MiB of alerts. Each takes about 100 bytes of memory.
+const VALUES: usize = 150_000;
+/// Levels of nesting, which bound all recursion.
+const DEPTH: usize = 64;
+/// Whitespace and punctuation between the tokens of JSON.
+const SEPARATORS: [char; 6] = [' ', '\t', '\r', '\n', ',', ':'];
+/// What follows the host in Alertmanager's link to itself.
+const ALERTMANAGER_PAGE: &str = "/#/alerts?receiver=";
+
+static MISSING: Value = Value::new(Kind::Null);
+
+pub(super) type Field = (String, Value);
+
+pub(super) struct Value {
+    kind: Kind,
+    /// Atomic only so that [`MISSING`] can be a static.
+    taken: AtomicBool,
+}
+
+enum Kind {
+    Null,
+    /// A number or a boolean, as it was written.
+    Literal(String),
+    Text(String),
+    List(Vec<Value>),
+    Object(Vec<Field>),
+}
+
+/// The first field with this name; null if there is none.
+impl Index<&str> for Value {
+    type Output = Self;
+
+    fn index(&self, name: &str) -> &Self {
+        self.fields().iter().find(|(own, _)| own == name).map_or(&MISSING, |(_, value)| value)
+    }
+}
+
+impl Value {
+    const fn new(kind: Kind) -> Self {
+        Self { kind, taken: AtomicBool::new(false) }
+    }
+
+    pub(super) const fn is_object(&self) -> bool {
+        matches!(self.kind, Kind::Object(_))
+    }
+
+    /// Whether this is a string that is not blank.
+    pub(super) fn is_text(&self) -> bool {
+        matches!(self.kind, Kind::Text(_)) && !self.peek().is_empty()
+    }
+
+    pub(super) fn fields(&self) -> &[Field] {
+        if let Kind::Object(fields) = &self.kind { fields } else { &[] }
+    }
+
+    pub(super) fn into_fields(self) -> Vec<Field> {
+        if let Kind::Object(fields) = self.kind { fields } else { Vec::new() }
+    }
+
+    /// The items of a list. Some senders give a single object without the list.
+    pub(super) fn items(&self) -> &[Self] {
+        match &self.kind {
+            Kind::List(items) => items,
+            Kind::Object(_) => std::slice::from_ref(self),
+            _ => &[],
+        }
+    }
+
+    /// A string, number or boolean as text; empty for anything else.
+    pub(super) fn peek(&self) -> &str {
+        if let Kind::Text(text) | Kind::Literal(text) = &self.kind { text.trim() } else { "" }
+    }
+
+    /// Like [`Self::peek`], and leaves the text out of the rest.
+    pub(super) fn take(&self) -> &str {
+        self.take_untrimmed().trim()
+    }
+
+    pub(super) fn take_untrimmed(&self) -> &str {
+        let (Kind::Text(text) | Kind::Literal(text)) = &self.kind else { return "" };
+        self.taken.store(true, Ordering::Relaxed);
+        text
+    }
+
+    /// Leaves these fields out of the rest, because they say nothing about the event.
+    pub(super) fn skip(&self, names: &[&str]) {
+        for name in names {
+            self[*name].taken.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether a value that is not blank was neither taken nor skipped.
+    pub(super) fn has_rest(&self) -> bool {
+        match &self.kind {
+            _ if self.taken.load(Ordering::Relaxed) => false,
+            Kind::List(items) => items.iter().any(Self::has_rest),
+            Kind::Object(fields) => fields.iter().any(|(_, value)| value.has_rest()),
+            _ => !self.peek().is_empty(),
+        }
+    }
+
+    /// Takes the remaining fields of an object, as lines of `name: value`.
+    pub(super) fn take_rest(&self) -> String {
+        let lines = self.rest_of_fields("\n");
+        for (_, value) in self.fields() {
+            value.taken.store(true, Ordering::Relaxed);
+        }
+        lines
+    }
+
+    fn rest_of_fields(&self, between: &str) -> String {
+        let rest = self.fields().iter().filter(|(_, value)| value.has_rest());
+        let pair = |(name, value): &Field| {
+            let text = if is_secret(name, value) { secret::MASK.to_owned() } else { value.rest() };
+            format!("{name}: {text}")
+        };
+        join(rest.map(pair), between)
+    }
+
+    fn rest(&self) -> String {
+        match &self.kind {
+            Kind::Object(_) => format!("{{{}}}", self.rest_of_fields(", ")),
+            Kind::List(items) => {
+                let rest = items.iter().filter(|item| item.has_rest()).map(Self::rest);
+                format!("[{}]", join(rest, ", "))
+            }
+            _ => self.peek().to_owned(),
+        }
+    }
+
+    /// The whole value as compact JSON.
+    pub(super) fn json(&self) -> String {
+        let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
+        let pair = |(name, value): &Field| {
+            let json = if is_secret(name, value) { quoted(secret::MASK) } else { value.json() };
+            format!("{}:{json}", quoted(name))
+        };
+        match &self.kind {
+            Kind::Null => "null".to_owned(),
+            Kind::Literal(literal) => literal.clone(),
+            Kind::Text(text) => quoted(text),
+            Kind::List(items) => format!("[{}]", join(items.iter().map(Self::json), ",")),
+            Kind::Object(fields) => format!("{{{}}}", join(fields.iter().map(pair), ",")),
+        }
+    }
+
+    /// A hash of all but the fields named in `without`. Only two differences do not change it: the
+    /// order of fields, and the host in Alertmanager's links to itself, of which a high-availability
+    /// pair has two.
+    pub(super) fn digest(&self, without: &[&str]) -> u64 {
+        match &self.kind {
+            Kind::Null => 0,
+            Kind::Literal(literal) => hash(["literal", literal]),
+            Kind::Text(text) => hash(["text", &without_alertmanager_host(text)]),
+            Kind::List(items) => combine(items.iter().map(|item| item.digest(&[]))),
+            Kind::Object(fields) => {
+                let kept = fields.iter().filter(|(name, _)| !without.contains(&name.as_str()));
+                let pair = |(name, value): &Field| {
+                    hash([name.as_bytes(), &value.digest(&[]).to_le_bytes()])
+                };
+                combine_unordered(kept.map(pair))
+            }
+        }
+    }
+}
+
+fn is_secret(name: &str, value: &Value) -> bool {
+    value.is_text() && secret::is_credential(name, value.peek())
+}
+
+fn without_alertmanager_host(text: &str) -> Cow<'_, str> {
+    if !text.contains(ALERTMANAGER_PAGE) {
+        return text.into();
+    }
+    let pieces = text.split_inclusive(ALERTMANAGER_PAGE).map(|piece| {
+        let link = piece.strip_suffix(ALERTMANAGER_PAGE).and_then(|it| it.rsplit_once("://"));
+        match link {
+            Some((before, host)) if !host.contains([' ', '\n', '|', '>']) => {
+                format!("{before}{ALERTMANAGER_PAGE}").into()
+            }
+            _ => Cow::Borrowed(piece),
+        }
+    });
+    pieces.collect::<String>().into()
+}
+
+/// Builds the values of one body. Its methods return `None` once there are too many.
+pub(super) struct Parser {
+    values_left: usize,
+}
+
+impl Parser {
+    pub(super) const fn new() -> Self {
+        Self { values_left: VALUES }
+    }
+
+    pub(super) fn text(&mut self, text: String) -> Option<Value> {
+        self.value(Kind::Text(text))
+    }
+
+    /// The whole body. Slack also accepts its two lists as strings of JSON.
+    pub(super) fn document(&mut self, mut fields: Vec<Field>) -> Value {
+        for (name, value) in &mut fields {
+            if matches!(name.as_str(), "blocks" | "attachments")
+                && let Some(list) = self.json(value.peek(), '[')
+            {
+                *value = list;
+            }
+        }
+        Value::new(Kind::Object(fields))
+    }
+
+    /// `None` unless `json` is an object.
+    pub(super) fn object(&mut self, json: &str) -> Option<Value> {
+        let fields = self.json(json, '{')?.into_fields();
+        Some(self.document(fields))
+    }
+
+    fn json(&mut self, mut json: &str, opening: char) -> Option<Value> {
+        if !json.trim_start().starts_with(opening) {
+            return None;
+        }
+        serde_json::from_str::<IgnoredAny>(json).ok()?;
+        self.parse(token(&mut json)?, &mut json, DEPTH)
+    }
+
+    /// Parses the value of valid JSON that begins with the token `first`.
+    fn parse(&mut self, first: &str, rest: &mut &str, depth: usize) -> Option<Value> {
+        let depth = depth.checked_sub(1)?;
+        let kind = match first {
+            "null" => Kind::Null,
+            "[" => {
+                let mut items = Vec::new();
+                while let Some(first) = token(rest).filter(|token| *token != "]") {
+                    items.push(self.parse(first, rest, depth)?);
+                }
+                items.shrink_to_fit();
+                Kind::List(items)
+            }
+            "{" => {
+                let mut fields = Vec::new();
+                while let Some(name) = token(rest).filter(|token| *token != "}") {
+                    fields.push((unquote(name), self.parse(token(rest)?, rest, depth)?));
+                }
+                fields.shrink_to_fit();
+                Kind::Object(fields)
+            }
+            _ if first.starts_with('"') => Kind::Text(unquote(first)),
+            _ => Kind::Literal(first.to_owned()),
+        };
+        self.value(kind)
+    }
+
+    fn value(&mut self, kind: Kind) -> Option<Value> {
+        self.values_left = self.values_left.checked_sub(1)?;
+        Some(Value::new(kind))
+    }
+}
+
+/// Splits the next bracket, string or literal off valid JSON.
+fn token<'a>(rest: &mut &'a str) -> Option<&'a str> {
+    let text = rest.trim_start_matches(SEPARATORS);
+    let length = match text.bytes().next()? {
+        b'{' | b'}' | b'[' | b']' => 1,
+        b'"' => {
+            let mut is_escaped = false;
+            let closes = |byte: u8| {
+                let closes = byte == b'"' && !is_escaped;
+                is_escaped = byte == b'\\' && !is_escaped;
+                closes
+            };
+            text.bytes().skip(1).position(closes)? + 2
+        }
+        _ => text.find(|c| SEPARATORS.contains(&c) || c == '}' || c == ']')?,
+    };
+    let (token, after) = text.split_at_checked(length)?;
+    *rest = after;
+    Some(token)
+}
+
+/// A string with half a surrogate pair keeps its escapes.
+fn unquote(token: &str) -> String {
+    serde_json::from_str(token).unwrap_or_else(|_| token.to_owned())
+}
