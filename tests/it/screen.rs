@@ -284,7 +284,7 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     let mut screen = Terminal::run_in(alice.home(), chat.get_args(), &environment);
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  copy me");
+    screen.wait_for(SOON, "bob  copy **me**");
     screen.keys("\x0fy");
     screen.wait_for(SOON, "Copied");
     let written = String::from_utf8_lossy(&screen.written()).into_owned();

@@ -21,7 +21,7 @@ const FOLDED: usize = 12;
 /// Display options for messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Reading {
-    /// Applies marks such as `**` instead of showing them.
+    /// Styles the text between marks such as `**`.
     pub markdown: bool,
     /// Shows only the first lines of long messages.
     pub folds: bool,
@@ -164,12 +164,12 @@ mod tests {
         let lines = cache.lines("see **big news** at\thttps://example.org/news", 12, PLAIN);
         assert_eq!(text(&lines), ["see **big", "news** at", "https://exam", "ple.org/news"]);
         let lines = cache.lines("see **big news** today", 12, Reading::default());
-        assert_eq!(text(&lines), ["see big news", "today"]);
+        assert_eq!(text(&lines), ["see **big", "news** today"]);
         let bold = |line: &MarkedLine| {
-            let bold = line.parts().filter(|(_, mark)| mark.has(Mark::BOLD));
+            let bold = line.parts().filter(|(_, mark)| *mark == Mark::BOLD);
             bold.map(|(text, _)| text.to_owned()).collect::<Vec<_>>()
         };
-        assert_eq!(lines.iter().map(bold).collect::<Vec<_>>(), [vec!["big news"], vec![]]);
+        assert_eq!(lines.iter().map(bold).collect::<Vec<_>>(), [["big"], ["news"]]);
         let named = Reading { emoji_names: true, ..PLAIN };
         assert_eq!(text(&cache.lines("up 🚀", 12, named)), ["up :rocket:"]);
     }

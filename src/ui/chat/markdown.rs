@@ -1,6 +1,6 @@
-//! The subset of Markdown that chats use: bold, italic, code, quotes and lists. Line breaks are
-//! preserved, and only marks such as `**` are left out, never a word. Takes linear time and accepts
-//! any text, because one message must not stop the screens of all its readers.
+//! The subset of Markdown that chats use: bold, italic, code, quotes and lists. It only adds style:
+//! every character stays, because `*` and backticks also occur in commands that people run. Takes
+//! linear time and accepts any text, because one message must not stop the screens of all its readers.
 
 use super::links;
 use std::ops::Range;
@@ -15,8 +15,8 @@ impl Mark {
     pub(crate) const CODE: Self = Self(4);
     pub(crate) const QUOTE: Self = Self(8);
     pub(crate) const LINK: Self = Self(16);
-    /// A mark such as `**`, which is left out.
-    const HIDDEN: Self = Self(32);
+    /// Characters such as `**`, which cause a style.
+    pub(crate) const DELIMITER: Self = Self(32);
 
     #[must_use]
     pub(crate) const fn has(self, other: Self) -> bool {
@@ -67,16 +67,17 @@ pub(crate) fn parse(text: &str) -> Vec<Vec<Part<'_>>> {
         let begins = !is_code && last_end.is_some_and(|end| at < end) && is_fence(line);
         if begins || is_code && is_fence_end(line) {
             is_code = begins;
-            // The word after the fence, such as the language, stays.
             let word = line.trim_start().trim_start_matches('`');
-            out.extend((!word.trim().is_empty()).then(|| vec![(word, Mark::CODE)]));
+            let mut marks = vec![Mark::CODE.0; line.len()];
+            set(&mut marks, 0..line.len() - word.len(), Mark::DELIMITER.0);
+            out.push(parts(line, &marks));
         } else if is_code {
             out.push(vec![(line, Mark::CODE)]);
         } else {
             out.push(parts(line, &marks(line)));
         }
     }
-    if out.is_empty() { plain(text) } else { out }
+    out
 }
 
 /// Whether a line can begin a block of code.
@@ -98,8 +99,7 @@ fn parts<'a>(line: &'a str, marks: &[u8]) -> Vec<Part<'a>> {
         let start = end;
         end += group.len();
         let mark = Mark(group.first().copied().unwrap_or_default());
-        let part = line.get(start..end).filter(|_| !mark.has(Mark::HIDDEN));
-        out.extend(part.map(|part| (part, mark)));
+        out.extend(line.get(start..end).map(|part| (part, mark)));
     }
     out
 }
@@ -157,8 +157,8 @@ fn mark_code(line: &str, marks: &mut [u8]) {
         let Some(close) = after.get(at) else { continue };
         if line.get(open.end..close.start).is_some_and(|code| !code.trim().is_empty()) {
             set(marks, open.end..close.start, Mark::CODE.0);
-            set(marks, open.clone(), Mark::HIDDEN.0);
-            set(marks, close.clone(), Mark::HIDDEN.0);
+            set(marks, open.clone(), Mark::DELIMITER.0);
+            set(marks, close.clone(), Mark::DELIMITER.0);
         }
         rest = after.get(at + 1..).unwrap_or_default();
     }
@@ -187,8 +187,8 @@ fn mark_emphasis(line: &str, marks: &mut [u8]) {
             c.is_none_or(|c| c.is_whitespace() || others.contains(c))
         };
         if let Some(from) = open[kind].filter(|_| is_text(left) && is_edge(after, AFTER)) {
-            set(marks, from..from + length, Mark::HIDDEN.0);
-            set(marks, start..at, Mark::HIDDEN.0);
+            set(marks, from..from + length, Mark::DELIMITER.0);
+            set(marks, start..at, Mark::DELIMITER.0);
             set(marks, from..at, EMPHASIS[kind].2);
             // Emphasis that was opened inside this span stays unclosed.
             open.iter_mut().for_each(|begun| *begun = begun.filter(|begun| *begun < from));
@@ -205,6 +205,7 @@ mod tests {
     use proptest::prelude::*;
 
     /// The lines of a text. Marked parts are in braces, after the first letters of their marks.
+    /// Delimiters are in angle brackets.
     fn shown(lines: &[Vec<Part<'_>>]) -> String {
         let part = |(text, mark): &Part<'_>| {
             let marks = [
@@ -216,6 +217,7 @@ mod tests {
             ];
             let letters = marks.iter().filter(|(one, _)| mark.has(*one)).map(|(_, letter)| letter);
             match letters.collect::<String>() {
+                _ if mark.has(Mark::DELIMITER) => format!("<{text}>"),
                 letters if letters.is_empty() => (*text).to_owned(),
                 letters => format!("{{{letters}:{text}}}"),
             }
@@ -225,15 +227,15 @@ mod tests {
     }
 
     #[test]
-    fn marks_apply_and_disappear() {
+    fn marks_apply_and_stay() {
         for (text, expected) in [
-            ("**bold** and *italic*, _too_.", "{b:bold} and {i:italic}, {i:too}."),
-            ("***both*** (**a *b* c**)", "{bi:both} ({b:a }{bi:b}{b: c})"),
-            ("`a*b*c` ``x`y``", "{c:a*b*c} {c:x`y}"),
-            ("> *so* it is", "{q:> }{iq:so}{q: it is}"),
+            ("**bold** and *italic*, _too_.", "<**>{b:bold}<**> and <*>{i:italic}<*>, <_>{i:too}<_>."),
+            ("***both*** (**a *b* c**)", "<***>{bi:both}<***> (<**>{b:a }<*>{bi:b}<*>{b: c}<**>)"),
+            ("`a*b*c` ``x`y``", "<`>{c:a*b*c}<`> <``>{c:x`y}<``>"),
+            ("> *so* it is", "{q:> }<*>{iq:so}<*>{q: it is}"),
             ("- one\n* two\n12. three", "{b:-} one\n{b:*} two\n{b:12.} three"),
-            ("a\n```rust\nlet *x* = 1;\n```\nb", "a\n{c:rust}\n{c:let *x* = 1;}\nb"),
-            ("*see https://x.example/_a_/b*", "{i:see }{il:https://x.example/_a_/b}"),
+            ("a\n```rust\nlet *x* = 1;\n```\nb", "a\n<```>{c:rust}\n{c:let *x* = 1;}\n<```>\nb"),
+            ("*see https://x.example/_a_/b*", "<*>{i:see }{il:https://x.example/_a_/b}<*>"),
         ] {
             assert_eq!(shown(&parse(text)), expected, "{text}");
         }
@@ -257,28 +259,13 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_text_of_marks_alone_is_shown() {
-        for text in ["```\n```", "``", "**", "*_*", "` `"] {
-            let shown: String = parse(text).concat().iter().map(|(part, _)| *part).collect();
-            assert!(!shown.is_empty(), "{text:?}");
-        }
-    }
-
-    /// Everything but spaces, line ends and marks.
-    fn words(text: &str) -> String {
-        text.chars().filter(|c| !c.is_whitespace() && !"*_`".contains(*c)).collect()
-    }
-
     #[track_caller]
     fn loses_nothing(text: &str) {
-        let lines = parse(text);
-        let shown: String = lines.concat().iter().map(|(part, _)| *part).collect();
-        assert_eq!(words(&shown), words(text), "{text:?}");
-        let lines = plain(text);
         let line = |line: &Vec<Part<'_>>| line.iter().map(|(part, _)| *part).collect::<String>();
-        let written: Vec<String> = lines.iter().map(line).collect();
-        assert_eq!(written.join("\n"), text.replace("\r\n", "\n"));
+        for lines in [parse(text), plain(text)] {
+            let written: Vec<String> = lines.iter().map(line).collect();
+            assert_eq!(written.join("\n"), text.replace("\r\n", "\n"));
+        }
     }
 
     #[test]
@@ -292,7 +279,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_word_is_lost(text in "[-a-c*_`> \\n\\r1.日é:/\u{301}]{0,80}") {
+        fn no_character_is_lost(text in "[-a-c*_`> \\n\\r1.日é:/\u{301}]{0,80}") {
             loses_nothing(&text);
         }
     }

@@ -69,8 +69,8 @@ fn reading_screen_at_80x24() {
  rustchat            │ bob
 >1 bob               │ Start of your conversation with bob
                      │──────────────────── Mon 23 Nov 2026 ─────────────────────
-                     │14:02      bob  Deploy at noon:
-                     │                - make release
+                     │14:02      bob  **Deploy** at _noon_:
+                     │                - `make release`
                      │                > who watches?
                      │           bob  runbook: https://wiki.example/runbook/wit
                      │                h/a/long/path/that/does/not/fit
@@ -348,15 +348,19 @@ fn marks_are_styles_and_none_looks_like_the_program() {
         b.theme = Theme::choose(Some(theme), |_| None).unwrap();
         b.say(1, BOB, 1, &["**b** _i_ `c`", "> _q_"]);
         let buf = b.draw();
-        let y = rows(&buf).iter().position(|row| row.contains("bob  b i c")).unwrap();
-        let style = |x, row| buf[(x, u16::try_from(y + row).unwrap())].style();
-        // The texts begin in this column.
-        let left = 22 + 16;
-        assert!(style(left, 0).add_modifier.contains(Modifier::BOLD), "{theme}");
-        let plain = style(left + 1, 0);
-        assert!(style(left + 2, 0) != plain && style(left + 4, 0) != plain, "{theme}");
+        let y = rows(&buf).iter().position(|row| row.contains("bob  **b** _i_ `c`")).unwrap();
+        // The texts begin in column 38.
+        let style = |x: u16, row| buf[(38 + x, u16::try_from(y + row).unwrap())].style();
+        assert!(style(2, 0).add_modifier.contains(Modifier::BOLD), "{theme}");
+        let plain = style(5, 0);
+        assert!(style(7, 0) != plain && style(11, 0) != plain, "{theme}");
+        let dim = plain.patch(b.theme.style(Role::Dim));
+        for x in [0, 4, 6, 10] {
+            let seen = style(x, 0);
+            assert_eq!((seen.fg, seen.add_modifier), (dim.fg, dim.add_modifier), "{theme}: {x}");
+        }
         let system = b.theme.style(Role::System);
-        for (x, row) in [(left, 0), (left + 2, 0), (left + 4, 0), (left, 1), (left + 2, 1)] {
+        for (x, row) in [(0, 0), (2, 0), (7, 0), (11, 0), (0, 1), (3, 1)] {
             let seen = style(x, row);
             let is_system =
                 seen.fg == system.fg.or(plain.fg) && seen.add_modifier == system.add_modifier;

@@ -50,6 +50,9 @@ impl Painter<'_> {
     }
 
     fn marked(&self, mark: Mark, role: Role) -> Style {
+        if mark.has(Mark::DELIMITER) {
+            return self.style(if role == Role::Selected { role } else { Role::Dim });
+        }
         let role = match role {
             Role::Text | Role::Title if mark.has(Mark::CODE) => Role::Code,
             Role::Text if mark.has(Mark::QUOTE) => Role::Dim,
