@@ -201,10 +201,25 @@ pub(super) fn reload_settings(reload: Option<&Reload>) -> Msg {
 /// Shows a notification on the desktop of this machine. Errors are ignored: the terminal's title
 /// says what is unread, too.
 pub(super) async fn show_on_desktop(notification: Notification) {
-    // Notification daemons may interpret the text as HTML.
-    let text = notification.text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let mut command = Command::new(NOTIFIER);
-    command.args(["--app-name=rustchat", "--", &notification.title, &text]);
+    let body = desktop_body(&notification.text);
+    command.args(["--app-name=rustchat", "--", &notification.title, &body]);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
     drop(tokio::time::timeout(NOTIFIER_TIMEOUT, command.status()).await);
+}
+
+/// Escapes the body of a notification for both of its readers: [`NOTIFIER`] decodes the escapes of
+/// C, and the desktop may interpret the result as HTML. Neither does so with the title.
+fn desktop_body(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('\\', r"\\")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_desktop_gets_neither_markup_nor_escapes() {
+        assert_eq!(desktop_body(r"C:\new \074b\076 <b> &"), r"C:\\new \\074b\\076 &lt;b&gt; &amp;");
+    }
 }
