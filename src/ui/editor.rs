@@ -46,13 +46,34 @@ enum Change {
     Other,
 }
 
+/// Whether a typed text is a command. Two slashes begin a message.
+#[must_use]
+pub(crate) fn is_command(typed: &str) -> bool {
+    typed.starts_with('/') && !typed.starts_with("//")
+}
+
+/// Reverses [`escaped`].
+#[must_use]
+pub(crate) fn unescaped(typed: &str) -> &str {
+    typed.strip_prefix('/').filter(|rest| rest.starts_with('/')).unwrap_or(typed)
+}
+
+/// A text as it must be typed: a leading slash is doubled, so that it is not a command.
+#[must_use]
+pub(crate) fn escaped(text: &str) -> String {
+    if text.starts_with('/') { format!("/{text}") } else { text.to_owned() }
+}
+
 /// The input of one conversation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Editor {
     text: String,
     /// Byte offset, always at a grapheme boundary.
     cursor: usize,
-    undo: Vec<(String, usize)>,
+    /// The bytes of the first pasted part that is still in the text; empty if there is none.
+    pasted: Range<usize>,
+    /// Earlier values of the three fields above.
+    undo: Vec<(String, usize, Range<usize>)>,
     last: Option<Change>,
     history: Vec<String>,
     /// Index of the history text that is shown, and the draft that it replaced.
@@ -68,6 +89,24 @@ impl Editor {
     #[must_use]
     pub(crate) fn is_empty(&self) -> bool {
         self.text.is_empty()
+    }
+
+    /// Whether the text begins with a pasted character, which has no special meaning.
+    #[must_use]
+    pub(crate) fn begins_pasted(&self) -> bool {
+        self.pasted.contains(&0)
+    }
+
+    /// The text as it would have been typed; see [`escaped`]. Drafts and the history have this form.
+    #[must_use]
+    pub(crate) fn as_typed(&self) -> String {
+        if self.begins_pasted() { escaped(&self.text) } else { self.text.clone() }
+    }
+
+    /// Whether the text is a command: it begins with a single slash that was typed.
+    #[must_use]
+    pub(crate) fn is_command(&self) -> bool {
+        !self.begins_pasted() && is_command(&self.text)
     }
 
     /// Byte offset of the cursor.
@@ -86,15 +125,29 @@ impl Editor {
         self.remember(Change::Other);
         text.clone_into(&mut self.text);
         self.cursor = self.text.len();
+        self.pasted = 0..0;
     }
 
-    /// Takes the text out, to send it, and adds it to the history.
+    /// Like [`Editor::set`], for a text that counts as pasted.
+    pub(crate) fn set_pasted(&mut self, text: &str) {
+        self.set(text);
+        self.pasted = 0..text.len();
+    }
+
+    /// Like [`Editor::set`], for a text that differs only in its last word.
+    pub(crate) fn complete(&mut self, text: &str) {
+        if self.begins_pasted() { self.set_pasted(text) } else { self.set(text) }
+    }
+
+    /// Takes the text out as it would have been typed, and adds it to the history.
     pub(crate) fn take(&mut self) -> String {
         self.undo.clear();
         self.last = None;
         self.recalled = None;
         self.cursor = 0;
-        let text = std::mem::take(&mut self.text);
+        let text = self.as_typed();
+        self.text.clear();
+        self.pasted = 0..0;
         self.remember_text(&text);
         text
     }
@@ -102,8 +155,8 @@ impl Editor {
     /// Clears the text and adds it to the history, together with the draft that a history text
     /// replaced. Up brings both back.
     pub(crate) fn clear(&mut self) {
-        let draft = self.draft().to_owned();
-        let text = self.text.clone();
+        let draft = self.draft();
+        let text = self.as_typed();
         if self.recalled.take().is_none_or(|(at, _)| self.history.get(at) != Some(&text)) {
             self.remember_text(&text);
         }
@@ -121,6 +174,20 @@ impl Editor {
         }
     }
 
+    /// Removes texts from the history and from what undo brings back.
+    pub(crate) fn forget(&mut self, is_meant: impl Fn(&str) -> bool) {
+        if let Some((at, draft)) = self.recalled.take() {
+            if self.history.get(at) == Some(&self.text) && is_meant(&self.text) {
+                self.set(&draft);
+            } else {
+                let kept = self.history.iter().take(at).filter(|text| !is_meant(text));
+                self.recalled = Some((kept.count(), draft));
+            }
+        }
+        self.history.retain(|text| !is_meant(text));
+        self.undo.retain(|(text, ..)| !is_meant(text));
+    }
+
     /// Newest last.
     #[must_use]
     pub(crate) fn history(&self) -> &[String] {
@@ -129,10 +196,10 @@ impl Editor {
 
     /// The text being written, even while a text of the history is shown instead.
     #[must_use]
-    pub(crate) fn draft(&self) -> &str {
+    pub(crate) fn draft(&self) -> String {
         match &self.recalled {
-            Some((at, draft)) if self.history.get(*at) == Some(&self.text) => draft,
-            _ => &self.text,
+            Some((at, draft)) if self.history.get(*at) == Some(&self.text) => draft.clone(),
+            _ => self.as_typed(),
         }
     }
 
@@ -150,9 +217,7 @@ impl Editor {
             self.last = None;
         }
         self.remember(Change::Typing);
-        self.text.insert(self.cursor, c);
-        self.cursor += c.len_utf8();
-        self.settle();
+        self.splice(self.cursor..self.cursor, c.encode_utf8(&mut [0; 4]));
     }
 
     /// Replaces the `length` bytes before the cursor. Undo brings them back.
@@ -162,21 +227,28 @@ impl Editor {
             return;
         }
         self.remember(Change::Other);
-        self.text.replace_range(start..self.cursor, text);
-        self.cursor = start + text.len();
-        self.settle();
+        self.splice(start..self.cursor, text);
     }
 
-    /// Inserts pasted text. Line ends are normalized, and control characters except tabs are
-    /// dropped. A paste never sends.
+    /// Inserts pasted text, as [`Editor::insert_text`] does. A paste never sends, and never begins a
+    /// command.
     pub(crate) fn paste(&mut self, text: &str) {
+        let (start, before) = (self.cursor, self.text.len());
+        self.insert_text(text);
+        let pasted = start..start + (self.text.len() - before);
+        if !pasted.is_empty() && (self.pasted.is_empty() || start < self.pasted.start) {
+            self.pasted = pasted;
+        }
+    }
+
+    /// Inserts text that counts as typed. Line ends are normalized, and control characters except
+    /// tabs are dropped.
+    pub(crate) fn insert_text(&mut self, text: &str) {
         self.remember(Change::Other);
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let text: String =
             text.chars().filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect();
-        self.text.insert_str(self.cursor, &text);
-        self.cursor += text.len();
-        self.settle();
+        self.splice(self.cursor..self.cursor, &text);
     }
 
     /// Runs an editing command. `cut` is the text that was cut last, in any conversation.
@@ -199,12 +271,11 @@ impl Editor {
                 let end = if end == self.cursor { self.right() } else { end };
                 self.cut(self.cursor, end, cut);
             }
-            Edit::Paste => self.paste(&cut.clone()),
+            Edit::Paste => self.insert_text(cut),
             Edit::Newline => self.insert('\n'),
             Edit::Undo => {
-                if let Some((text, cursor)) = self.undo.pop() {
-                    self.text = text;
-                    self.cursor = cursor;
+                if let Some(earlier) = self.undo.pop() {
+                    (self.text, self.cursor, self.pasted) = earlier;
                 }
                 self.last = None;
             }
@@ -225,7 +296,7 @@ impl Editor {
         };
         let written = match self.recalled.take() {
             Some((_, written)) => written,
-            None => self.text.clone(),
+            None => self.as_typed(),
         };
         self.set(&text);
         self.recalled = Some((at - 1, written));
@@ -326,15 +397,13 @@ impl Editor {
         }
         self.remember(Change::Other);
         let removed = self.text[from..to].to_owned();
-        self.text.replace_range(from..to, "");
-        self.cursor = from;
-        self.settle();
+        self.splice(from..to, "");
         removed
     }
 
     fn remember(&mut self, change: Change) {
         if change == Change::Other || self.last != Some(Change::Typing) {
-            self.undo.push((self.text.clone(), self.cursor));
+            self.undo.push((self.text.clone(), self.cursor, self.pasted.clone()));
             if self.undo.len() > UNDO {
                 self.undo.remove(0);
             }
@@ -342,9 +411,17 @@ impl Editor {
         self.last = Some(change);
     }
 
-    /// Moves the cursor past inserted text, which may have joined its neighbours into one grapheme.
-    fn settle(&mut self) {
-        self.cursor = self.ceil(self.cursor);
+    /// Replaces a part of the text, and moves the cursor past the new part.
+    fn splice(&mut self, old: Range<usize>, new: &str) {
+        let new_end = old.start + new.len();
+        let shifted = |at: usize| at.saturating_sub(old.end) + new_end;
+        let Range { start, end } = self.pasted;
+        let start = if start < old.start { start } else { shifted(start) };
+        let end = if end <= old.end { end.min(old.start) } else { shifted(end) };
+        self.pasted = if start < end { start..end } else { 0..0 };
+        self.text.replace_range(old, new);
+        // The new part may have joined its neighbours into one grapheme.
+        self.cursor = self.ceil(new_end);
     }
 
     /// The first cursor position at or after a byte offset.

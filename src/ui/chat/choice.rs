@@ -40,7 +40,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
             return true;
         }
         (Some(Action::Escape), _) => {
-            model.editor_mut().0.set(&format!("{}{}", choice.before, choice.typed));
+            model.editor_mut().0.complete(&format!("{}{}", choice.before, choice.typed));
             return true;
         }
         (Some(Action::Complete | Action::Down | Action::Next), Some(at)) if at < last => {
@@ -54,7 +54,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
         _ => return false,
     };
     if let Some(word) = choice.selected.and_then(|at| choice.words.get(at)) {
-        model.editor_mut().0.set(&format!("{}{}", choice.before, word.text));
+        model.editor_mut().0.complete(&format!("{}{}", choice.before, word.text));
     }
     model.choice = Some(choice);
     true

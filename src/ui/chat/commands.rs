@@ -56,8 +56,8 @@ pub(super) const COMMANDS: &[Command] = &[
     command("rooms", "[SEARCH]", &[Arg::Room], "list rooms, to join them", rooms::list),
     command(
         "create",
-        "#ROOM [private] [TOPIC]",
-        &[Arg::Room, Arg::Word(&["private"])],
+        "#ROOM [private|public] [TOPIC]",
+        &[Arg::Room, Arg::Word(&["private", "public"])],
         "make a room; private: by invitation only",
         rooms::create,
     ),
@@ -87,7 +87,13 @@ pub(super) const COMMANDS: &[Command] = &[
     command("queue", "[edit|drop NUMBER]", &[], "list your queued messages", queue::queue),
     command("reply", "[N] [TEXT]", &[], "answer the last message, or the N-th last", intent::reply),
     command("edit", "[N]", &[], "edit your last message, or the N-th last", edit),
-    command("delete", "[N]", &[], "delete your last message, or the N-th last", intent::delete),
+    command(
+        "delete",
+        "[topic] [N]",
+        &[],
+        "delete your last message, or the N-th last",
+        intent::delete,
+    ),
     command("react", "[N] [EMOJI]", &[], "react to the last message, such as :+1:", intent::react),
     command("retry", "", &[], "send failed messages again", retry),
     command(
@@ -138,10 +144,7 @@ pub(super) fn is_known(text: &str) -> bool {
 
 /// Runs the command in `text`. If it fails, the text stays in the input and the error is shown.
 pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
-    let (word, rest) = match text[1..].split_once(char::is_whitespace) {
-        Some((word, rest)) => (word, rest.trim()),
-        None => (&text[1..], ""),
-    };
+    let (word, rest) = words(&text[1..]);
     let name = word.to_ascii_lowercase();
     let Some(command) = COMMANDS.iter().find(|command| command.name == name) else {
         model.show_error(format!(
@@ -160,16 +163,19 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     }
 }
 
+/// The first word, and what follows it.
+pub(super) fn words(text: &str) -> (&str, &str) {
+    let (first, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    (first, rest.trim())
+}
+
 fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let (name, text) = match rest.split_once(char::is_whitespace) {
-        Some((name, text)) => (name, text.trim()),
-        None => (rest, ""),
-    };
+    let (name, text) = words(rest);
+    let is_room = name.starts_with('#');
     let name = name.trim_start_matches('@');
     if name.is_empty() {
         return Err("/msg NAME [TEXT]: the name is missing".to_owned());
     }
-    let is_room = name.starts_with('#');
     let name = if is_room {
         RoomName::fold(name).map(|name| name.to_string())
     } else {
@@ -200,11 +206,18 @@ fn switch(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), Stri
     let wanted = rest.trim_start_matches(['#', '@']).to_lowercase();
     let plain = |chat: &Chat| chat.title.trim_start_matches('#').to_lowercase();
     let number = rest.parse().ok().filter(|n: &u32| *n > 0);
+    let chats = || model.chats.iter().filter(|chat| switcher::has_sign(&chat.title, rest));
+    let mut same = chats().filter(|chat| plain(chat) == wanted);
+    let exact = same.next();
+    let is_room = |chat: &Chat| chat.title.starts_with('#');
+    if exact.is_some_and(|first| same.any(|other| is_room(other) != is_room(first))) {
+        return Err(format!("A room and a user have this name: /switch #{wanted} or @{wanted}"));
+    }
     let found = number
-        .and_then(|number| model.chats.iter().find(|chat| chat.number == number))
-        .or_else(|| model.chats.iter().find(|c| plain(c) == wanted))
-        .or_else(|| model.chats.iter().find(|c| plain(c).starts_with(&wanted)))
-        .or_else(|| model.chats.iter().find(|c| plain(c).contains(&wanted)));
+        .and_then(|number| chats().find(|chat| chat.number == number))
+        .or(exact)
+        .or_else(|| chats().find(|c| plain(c).starts_with(&wanted)))
+        .or_else(|| chats().find(|c| plain(c).contains(&wanted)));
     match found.map(|chat| chat.key).filter(|_| !wanted.is_empty()) {
         Some(key) => {
             open(model, key);

@@ -113,7 +113,7 @@ fn people(chat: &Chat) -> Vec<String> {
 fn complete_emoji(model: &mut Model, before: &str, found: &[(&str, &str)]) {
     match found {
         [] => model.show_info("No emoji has this name"),
-        [(_, emoji)] => model.editor_mut().0.set(&format!("{before}{emoji}")),
+        [(_, emoji)] => model.editor_mut().0.complete(&format!("{before}{emoji}")),
         _ => {
             let word = |(name, emoji): &(&str, &str)| {
                 let (text, shown) = ((*emoji).to_owned(), format!("{emoji} {name}"));
@@ -156,5 +156,5 @@ fn finish(model: &mut Model, known: &[String]) {
         let before = text[..start].to_owned();
         return choice::open(model, &before, words);
     }
-    model.editor_mut().0.set(&done);
+    model.editor_mut().0.complete(&done);
 }

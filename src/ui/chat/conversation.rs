@@ -62,6 +62,15 @@ impl Message {
         matches!(self.content, Content::Change(_))
     }
 
+    /// The topic that this note has set, unless it is empty.
+    #[must_use]
+    pub(crate) fn topic(&self) -> Option<&str> {
+        match &self.content {
+            Content::Note(Some(Note::Topic(topic))) if !topic.is_empty() => Some(topic),
+            _ => None,
+        }
+    }
+
     /// Whether the message never counts as unread, regardless of its sender.
     #[must_use]
     pub(crate) const fn is_quiet(&self) -> bool {
@@ -229,6 +238,11 @@ pub(crate) struct Chat {
     pub editor: Editor,
     /// Set while the input holds a reply, an edit or a reaction.
     pub intent: Option<Intent>,
+    /// While the input holds a command: the last message when it was begun. Later messages of others
+    /// are not its targets.
+    pub targets_upto: Option<u64>,
+    /// When a message last arrived from another user. Unix time in milliseconds.
+    pub arrived_ms: u64,
     /// Retention has removed the messages up to this sequence number, as far as pages have shown.
     pub removed_upto: u64,
     /// A page of history was requested.
@@ -275,6 +289,8 @@ impl Chat {
             unfolded: BTreeSet::new(),
             editor: Editor::default(),
             intent: None,
+            targets_upto: None,
+            arrived_ms: 0,
             removed_upto: 0,
             fetching: false,
             fetch_after_ms: 0,
@@ -393,7 +409,7 @@ impl Chat {
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
             number: self.number,
             latest_ms: self.latest_ms,
-            draft: draft.to_owned(),
+            draft,
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
             sent: self.editor.history().to_vec(),
             muted_until_ms: self.muted_until_ms,

@@ -6,6 +6,8 @@ use super::model::{Chat, Content, Message};
 use super::timeline::Frame;
 use crate::chat::ids::{MessageId, UserId};
 use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use crate::chat::note::Note;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Shown instead of a deleted message.
@@ -85,6 +87,37 @@ impl Chat {
         }
     }
 
+    /// The topic that a note has set, as it is now.
+    #[must_use]
+    pub(super) fn topic_of<'a>(&self, message: &'a Message) -> Option<&'a str> {
+        message.topic().map(|topic| if self.is_deleted(message) { DELETED } else { topic })
+    }
+
+    /// A note as it is now; `None` if this version does not know it.
+    #[must_use]
+    pub(super) fn note_of<'a>(&self, message: &'a Message) -> Option<Cow<'a, Note>> {
+        let Content::Note(Some(note)) = &message.content else { return None };
+        if message.topic().is_some() && self.is_deleted(message) {
+            return Some(Cow::Owned(Note::Topic(DELETED.to_owned())));
+        }
+        Some(Cow::Borrowed(note))
+    }
+
+    /// All known versions of a message, if the user wrote it.
+    #[must_use]
+    pub(super) fn own_texts(&self, me: Option<UserId>, id: MessageId) -> Vec<String> {
+        let seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX));
+        let messages = seqs.filter_map(|(_, seq)| self.messages.get(seq));
+        let own = messages.filter(|message| Some(message.sender) == me);
+        let texts = own.filter_map(|message| match &message.content {
+            Content::Text(text) | Content::Mention(text) | Content::Change(Change::Edit(text)) => {
+                Some(&**text)
+            }
+            _ => message.topic(),
+        });
+        texts.map(str::to_owned).collect()
+    }
+
     /// The markers after a message, such as `edited` and `[👍 2]`.
     #[must_use]
     pub(super) fn annotations(&self, message: &Message) -> Vec<String> {
@@ -136,7 +169,8 @@ impl Chat {
     #[must_use]
     pub(super) fn quoted(&self, (me, name): (Option<UserId>, &str), id: MessageId) -> String {
         let message = self.seq_of(id).and_then(|seq| self.messages.get(&seq));
-        let Some((message, text)) = message.and_then(|m| Some((m, self.text_of(m)?))) else {
+        let text = message.and_then(|m| self.text_of(m).or_else(|| self.topic_of(m)));
+        let Some((message, text)) = message.zip(text) else {
             return "an earlier message".to_owned();
         };
         let is_own = Some(message.sender) == me;

@@ -3,11 +3,11 @@
 
 use super::memory::{Memory, MemoryFile};
 use super::model::ChatKey;
-use super::programs;
 use super::room_requests::change_room;
 use super::search::SearchEffect;
 use super::search_requests::{export, search};
 use super::update::{Effect, Msg};
+use super::{new_room, programs};
 use crate::chat::message::{Body, KIND_DELETION};
 use crate::chat::refusal::Refusal;
 use crate::client::{Client, ClientError, LocalId, Recipient, Withdrawal};
@@ -129,11 +129,13 @@ impl EffectRunner {
     fn ask_about_rooms(&self, effect: Effect) {
         match effect {
             Effect::Join { chat, name } => self.ask(move |client| async move {
-                Msg::Joined { chat, result: client.join_room(&name).await.map(Some) }
+                Msg::Joined { chat, result: client.join_room(&name).await }
             }),
             Effect::Create { chat, name, topic, private } => self.ask(move |client| async move {
-                let result = client.create_room(&name, &topic, private).await;
-                Msg::Joined { chat, result: result.map(|()| None) }
+                match client.create_room(&name, &topic, private).await {
+                    Ok(()) => Msg::EffectDone(Ok(new_room::created(&name, private))),
+                    Err(error) => Msg::Joined { chat, result: Err(error) },
+                }
             }),
             Effect::ChangeRoom { room, order, command } => self.ask(move |client| async move {
                 Msg::RoomChanged { command, result: change_room(&client, room, order).await }

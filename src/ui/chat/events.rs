@@ -245,7 +245,7 @@ fn on_messages(model: &mut Model, run: &Run) {
     }
     let key = known.unwrap_or_else(|| model.add_untitled(run.conversation));
     put_run(model, key, run);
-    let me = model.me;
+    let (me, now_ms) = (model.me, model.now_ms);
     if let Some(chat) = model.chat_mut(key) {
         members::follow(chat, run);
         // Conversations normally arrive before their messages. If not, the other member is the
@@ -257,6 +257,9 @@ fn on_messages(model: &mut Model, run: &Run) {
         }
         if run.bodies.iter().any(|body| body.kind != KIND_NOTE && !body.is_change()) {
             chat.latest_ms = chat.latest_ms.max(run.at_ms);
+            if peer.is_some() {
+                chat.arrived_ms = now_ms;
+            }
         }
         chat.trim(me);
     }

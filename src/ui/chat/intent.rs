@@ -10,9 +10,14 @@ use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use crate::chat::write::RoomRole;
 use crate::limits;
 use crate::ui::cells;
+use crate::ui::editor::{escaped, unescaped};
 
 /// Maximum width of the quoted message in the line above the input, in cells.
 const QUOTE: usize = 40;
+/// Cells of that line that are not available for text.
+const HINT_MARGIN: usize = 6;
+/// Shown after an edit, because the screen itself shows only the last version.
+const EDITED: &str = "Edited. Earlier versions stay in exports; only /delete removes a text";
 
 /// How the text in the input is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,8 +42,8 @@ impl Chat {
         self.forget_intent();
         let mut draft = String::new();
         if kind != IntentKind::Reply {
-            self.editor.text().clone_into(&mut draft);
-            self.editor.set(text);
+            draft = self.editor.as_typed();
+            self.editor.set_pasted(text);
         }
         self.intent = Some(Intent { kind, message, draft });
     }
@@ -62,25 +67,22 @@ impl Chat {
     /// Prepends a returned text to the draft. An edit or a reaction in progress is unchanged, and
     /// the text appears once it ends.
     pub(super) fn prepend_to_draft(&mut self, text: &str) {
-        let before = |written: &str| {
-            if written.is_empty() { text.to_owned() } else { format!("{text}\n{written}") }
-        };
         match &mut self.intent {
             Some(intent) if intent.kind != IntentKind::Reply => {
-                intent.draft = before(&intent.draft);
+                intent.draft = escaped(&above(text, unescaped(&intent.draft)));
             }
-            _ => self.editor.set(&before(self.editor.text())),
+            _ => self.editor.set_pasted(&above(text, unescaped(&self.editor.as_typed()))),
         }
     }
 
     /// The draft, ignoring any edit or reaction in progress, and the message that it replies to.
     #[must_use]
-    pub(super) fn draft(&self) -> (&str, Option<MessageId>) {
+    pub(super) fn draft(&self) -> (String, Option<MessageId>) {
         match &self.intent {
             Some(Intent { kind: IntentKind::Reply, message, .. }) => {
                 (self.editor.draft(), Some(*message))
             }
-            Some(intent) => (&intent.draft, None),
+            Some(intent) => (intent.draft.clone(), None),
             None => (self.editor.draft(), None),
         }
     }
@@ -89,11 +91,6 @@ impl Chat {
     pub(super) fn restore_reply(&mut self, message: Option<MessageId>) {
         let (kind, draft) = (IntentKind::Reply, String::new());
         self.intent = message.map(|message| Intent { kind, message, draft });
-    }
-
-    /// The newest message for which `is_meant` holds.
-    pub(super) fn last_where(&self, is_meant: impl Fn(At) -> bool) -> Option<At> {
-        std::iter::successors(self.nth_last(1), |at| self.above(*at)).find(|at| is_meant(*at))
     }
 
     /// Whether `user` wrote the message at `at`.
@@ -107,24 +104,28 @@ impl Chat {
     }
 }
 
-/// Escapes a text for the input: a leading slash is doubled, so that it is not a command.
-pub(super) fn typed(text: &str) -> String {
-    if text.starts_with('/') { format!("/{text}") } else { text.to_owned() }
+/// A text, followed by the lines that were written already.
+pub(super) fn above(text: &str, written: &str) -> String {
+    if written.is_empty() { text.to_owned() } else { format!("{text}\n{written}") }
 }
 
-/// The message at `at`, if it is committed and not deleted.
-fn committed(chat: &Chat, at: At) -> Result<&Message, String> {
+/// The open conversation and its message or topic at `at`, if that is committed and not deleted.
+fn committed(model: &Model, at: At) -> Result<(&Chat, &Message), String> {
+    let chat = model.current().ok_or("No conversation is open")?;
     let At::Committed(seq) = at else {
         return Err("That message has not been sent yet".to_owned());
     };
     let message = chat.messages.get(&seq).filter(|message| !chat.is_deleted(message));
-    message.ok_or_else(|| "That message was deleted".to_owned())
+    Ok((chat, message.ok_or("That message was deleted")?))
 }
 
-/// The open conversation and one of its messages.
+/// Like [`committed`], but refuses a topic.
 pub(super) fn here(model: &Model, at: At) -> Result<(&Chat, &Message), String> {
-    let chat = model.current().ok_or("No conversation is open")?;
-    Ok((chat, committed(chat, at)?))
+    let found = committed(model, at)?;
+    if found.1.is_note() {
+        return Err("A topic can only be copied or deleted. /topic sets a new one".to_owned());
+    }
+    Ok(found)
 }
 
 fn begin(model: &mut Model, kind: IntentKind, message: MessageId, text: &str) {
@@ -151,7 +152,7 @@ pub(super) fn edit(model: &mut Model, at: At) -> Result<(), String> {
     if Some(message.sender) != model.me {
         return Err("Only the author can edit a message".to_owned());
     }
-    let (id, text) = (message.id, typed(chat.text_of(message).unwrap_or_default()));
+    let (id, text) = (message.id, chat.text_of(message).unwrap_or_default().to_owned());
     begin(model, IntentKind::Edit, id, &text);
     Ok(())
 }
@@ -171,7 +172,7 @@ pub(super) fn delete(
     again: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (chat, message) = here(model, at)?;
+    let (chat, message) = committed(model, at)?;
     let is_moderator = chat.role().is_some_and(|role| role >= RoomRole::Moderator);
     if Some(message.sender) != model.me && !is_moderator {
         let moderators = if chat.room.is_some() { " and moderators" } else { "" };
@@ -180,13 +181,22 @@ pub(super) fn delete(
     let (key, id) = (chat.key, message.id);
     let confirmation = Some((Confirmation::Delete, id.to_string()));
     if model.confirmation != confirmation {
-        let text = cells::clip(&chat.quoted((model.me, &model.name), id), QUOTE);
+        let question = |text: &str| format!("Deletes \"{text}\" for everybody: {again}");
+        let text = fitted(model, &chat.quoted((model.me, &model.name), id), &question(""));
         model.confirmation = confirmation;
-        return Err(format!("Deletes \"{text}\" for everybody: {again}"));
+        return Err(question(&text));
     }
+    let texts = chat.own_texts(model.me, id);
+    model.forget_sent(&texts);
     model.confirmation = None;
     write(model, key, vec![Body::deletion(id)], effects);
     Ok(())
+}
+
+/// Clips a quoted message, so that it fits into the line above the input beside the text `rest`.
+pub(super) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
+    let left = usize::from(model.size.0).saturating_sub(cells::width(rest) + HINT_MARGIN);
+    cells::clip(quoted, if model.is_plain { QUOTE } else { left.clamp(QUOTE / 2, QUOTE) })
 }
 
 /// Sends a reaction, or deletes it if the user has already sent the same one.
@@ -228,6 +238,7 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
                 .and_then(|chat| chat.text_of(chat.messages.get(&chat.seq_of(intent.message)?)?));
             if before != Some(text) {
                 write(model, key, vec![Body::edit(text, intent.message)], effects);
+                model.show_info(EDITED);
             }
             Ok(())
         }
@@ -270,7 +281,7 @@ pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
     let Some(chat) = model.chat_mut(key) else { return false };
     chat.cancel_change();
     let Some(message) = body.refers_to else { return false };
-    let text = typed(&String::from_utf8_lossy(&body.data));
+    let text = String::from_utf8_lossy(&body.data);
     match body.kind {
         KIND_EDIT => chat.intend(IntentKind::Edit, message, &text),
         KIND_REACTION => chat.intend(IntentKind::React, message, &text),

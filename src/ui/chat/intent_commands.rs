@@ -1,33 +1,12 @@
 //! The commands `/reply`, `/edit`, `/delete` and `/react`.
 
-use super::model::{Chat, Model};
+use super::model::Model;
 use super::selection::At;
+use super::targets::{self, Usual};
 use super::update::{Effect, write};
 use super::{intent, keys};
+use crate::chat::ids::MessageId;
 use crate::client::LocalId;
-
-/// Splits `[N] [TEXT]` into the N-th last message and the text. Without a number, `usual` picks the
-/// message.
-fn target<'a>(
-    model: &Model,
-    rest: &'a str,
-    usual: impl Fn(&Chat) -> Option<At>,
-) -> Result<(At, &'a str), String> {
-    let chat = model.current().ok_or("No conversation is open")?;
-    let (word, text) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
-    // `+1` is a reaction.
-    let number = word.parse().ok().filter(|_| !word.starts_with('+'));
-    let (at, text) = match number {
-        Some(number) => (chat.nth_last(number), text.trim()),
-        None => (usual(chat), rest),
-    };
-    Ok((at.ok_or("There is no such message here")?, text))
-}
-
-/// The last message of somebody else, or else of the user.
-fn of_others(model: &Model, chat: &Chat) -> Option<At> {
-    chat.last_where(|at| !chat.is_by(model.me, at)).or_else(|| chat.nth_last(1))
-}
 
 /// Runs `/reply [N] [TEXT]`.
 pub(super) fn reply(
@@ -35,7 +14,7 @@ pub(super) fn reply(
     rest: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (at, text) = target(model, rest, |chat| of_others(model, chat))?;
+    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
     if text.is_empty() {
         return intent::reply(model, at);
     }
@@ -44,13 +23,13 @@ pub(super) fn reply(
     let bodies = intent::answers(keys::parts(model, text)?, Some(id));
     model.confirmation = None;
     write(model, key, bodies, effects);
+    name_target(model, "Answered", id);
     Ok(())
 }
 
 /// Runs `/edit [N]`. A message that still waits is withdrawn first.
 pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let own = |chat: &Chat| chat.last_where(|at| chat.is_by(model.me, at));
-    let (at, text) = target(model, rest, own)?;
+    let (at, text) = targets::find(model, rest, Usual::Own)?;
     if !text.is_empty() {
         return Err("/edit [N] takes no text: it puts the message into the input".to_owned());
     }
@@ -65,16 +44,13 @@ fn withdraw(model: &Model, id: LocalId, effects: &mut Vec<Effect>) {
     effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
 }
 
-/// Runs `/delete [N]`.
+/// Runs `/delete [topic] [N]`.
 pub(super) fn delete(
     model: &mut Model,
     rest: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let own = |chat: &Chat| {
-        chat.last_where(|at| matches!(at, At::Committed(_)) && chat.is_by(model.me, at))
-    };
-    let (at, text) = target(model, rest, own)?;
+    let (at, text) = targets::find(model, rest, Usual::OwnCommitted)?;
     if !text.is_empty() {
         return Err("/delete [N]: 1 is the last message, 2 the one before it".to_owned());
     }
@@ -88,12 +64,22 @@ pub(super) fn react(
     rest: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (at, text) = target(model, rest, |chat| of_others(model, chat))?;
+    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
     if text.is_empty() {
         let usage = "/react [N] EMOJI: the emoji is missing, such as :thumbsup:";
         return if model.is_plain { Err(usage.to_owned()) } else { intent::react(model, at) };
     }
     let (chat, message) = intent::here(model, at)?;
     let (key, id) = (chat.key, message.id);
-    intent::send_reaction(model, key, id, text, effects)
+    intent::send_reaction(model, key, id, text, effects)?;
+    name_target(model, "Reacted to", id);
+    Ok(())
+}
+
+/// Plain mode cannot show the target while the command is typed, so it does afterwards.
+fn name_target(model: &mut Model, verb: &str, id: MessageId) {
+    if let Some(chat) = model.current().filter(|_| model.is_plain) {
+        let quoted = intent::fitted(model, &chat.quoted((model.me, &model.name), id), verb);
+        model.show_info(format!("{verb} {quoted}"));
+    }
 }

@@ -6,12 +6,12 @@ use super::timeline::Frame;
 use super::update::{Effect, write};
 use super::{
     bundle, choice, commands, completion, emoji, help, intent, list, long, rooms, search,
-    selection, switcher,
+    selection, switcher, targets,
 };
 use crate::chat::write::RoomRole;
-use crate::ui::editor::Edit;
+use crate::ui::editor::{Edit, is_command, unescaped};
 use crate::ui::keymap::{self, Action};
-use crossterm::event::{KeyCode, KeyEvent, KeyEventKind};
+use crossterm::event::{KeyCode, KeyEvent};
 
 /// A second Ctrl+C within this time quits, in milliseconds.
 const QUIT_MS: u64 = 2_000;
@@ -19,9 +19,6 @@ const QUIT_MS: u64 = 2_000;
 const OVERLAP: i64 = 2;
 
 pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>) {
-    if key.kind == KeyEventKind::Release {
-        return;
-    }
     model.jump = None;
     let action = model.settings.keymap.action(key);
     if !matches!(action, Some(Action::Interrupt | Action::DeleteOrQuit)) {
@@ -90,7 +87,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
             model.editor_mut().0.down(width);
         }
         Action::Complete if model.editor().is_empty() => next_unread(model),
-        Action::Complete if bundle::is_offered(model, body(model.editor().text())) => {
+        Action::Complete if bundle::is_offered(model, body(&model.editor().as_typed())) => {
             send_folded(model, effects);
         }
         Action::Complete => completion::complete(model, effects),
@@ -167,21 +164,28 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
 
 /// Handles a line typed in plain mode. It replaces the text in the input, but continues one that
 /// ends with a line break. An empty line sends the input. After a command, the draft is restored.
-pub(super) fn line(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
+/// `previous_ms` is the time of the line before.
+pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mut Vec<Effect>) {
     (model.help, model.list, model.jump) = (None, None, None);
     selection::end(model);
     let goes_on = model.editor().text().ends_with('\n');
     if is_command(text) && !goes_on {
         set_aside(model);
     }
-    let (editor, _) = model.editor_mut();
     if !text.is_empty() && !goes_on {
-        editor.clear();
+        model.editor_mut().0.clear();
+        targets::fix(model);
     }
+    let (editor, _) = model.editor_mut();
     if let Some(begin) = text.strip_suffix('\\') {
-        return editor.paste(&format!("{begin}\n"));
+        return editor.insert_text(&format!("{begin}\n"));
     }
-    editor.paste(text);
+    editor.insert_text(text);
+    if !text.is_empty()
+        && let Err(question) = targets::confirm_line(model, previous_ms)
+    {
+        return model.show_info(question);
+    }
     enter(model, effects);
     restore_draft(model);
 }
@@ -192,7 +196,7 @@ fn set_aside(model: &mut Model) {
     if let Some(chat) = model.current_mut() {
         chat.cancel_change();
     }
-    let draft = model.editor().text().to_owned();
+    let draft = model.editor().as_typed();
     if draft.is_empty() || is_command(&draft) {
         return;
     }
@@ -214,14 +218,9 @@ pub(super) fn restore_draft(model: &mut Model) {
     }
 }
 
-/// Whether the text is a command. Two slashes begin a message.
-fn is_command(text: &str) -> bool {
-    text.starts_with('/') && !text.starts_with("//")
-}
-
 /// Handles Enter: runs a command or sends the text. On an error, the text stays.
 fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
-    let text = model.editor().text().to_owned();
+    let text = model.editor().as_typed();
     if text.trim().is_empty() {
         if model.is_plain && forget_intent(model) {
             return model.show_info("Cancelled. Your next line is an ordinary message");
@@ -238,6 +237,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     }
     if text.trim_start().starts_with('/')
         && !text.starts_with('/')
+        && !model.editor().begins_pasted()
         && model.confirmation.as_ref().is_none_or(|(_, confirmed)| *confirmed != text)
     {
         model.show_error("Space before the slash: Enter again sends it as text");
@@ -283,14 +283,13 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
 /// The text to send. Two slashes at the start become one, and trailing line ends, as in pasted
 /// text, are dropped.
 fn body(text: &str) -> &str {
-    let body = text.strip_prefix('/').filter(|_| text.starts_with("//")).unwrap_or(text);
-    body.trim_end_matches('\n')
+    unescaped(text).trim_end_matches('\n')
 }
 
 /// Sends a text that is too long for one message as a [`bundle`] of parts.
 fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
     let Some(key) = model.open else { return };
-    let texts = bundle::split(body(model.editor().text()));
+    let texts = bundle::split(body(&model.editor().as_typed()));
     (model.confirmation, model.flash) = (None, None);
     drop(model.editor_mut().0.take());
     let bodies = intent::messages(model, key, texts);
@@ -300,7 +299,7 @@ fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
 /// Opens the input in the user's editor.
 pub(super) fn compose(model: &mut Model, effects: &mut Vec<Effect>) {
     model.is_composing = true;
-    effects.push(Effect::Compose(model.editor().text().to_owned()));
+    effects.push(Effect::Compose(unescaped(&model.editor().as_typed()).to_owned()));
 }
 
 /// Toggles the bare view, which hides everything beside the messages.

@@ -26,7 +26,8 @@ pub(crate) fn find(text: &str) -> Vec<Range<usize>> {
 /// The `n`-th link of a conversation, counted from 1 and from the end.
 #[must_use]
 pub(super) fn nth_last(chat: &Chat, n: usize) -> Option<&str> {
-    let texts = chat.messages.values().rev().filter_map(|message| chat.text_of(message));
+    let messages = chat.messages.iter().rev().filter(|(seq, _)| chat.may_be_target(**seq));
+    let texts = messages.filter_map(|(_, message)| chat.text_of(message));
     let mut links = texts.flat_map(|text| {
         let found = find(text).into_iter().rev();
         found.filter_map(move |range| text.get(range))

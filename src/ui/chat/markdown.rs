@@ -229,7 +229,10 @@ mod tests {
     #[test]
     fn marks_apply_and_stay() {
         for (text, expected) in [
-            ("**bold** and *italic*, _too_.", "<**>{b:bold}<**> and <*>{i:italic}<*>, <_>{i:too}<_>."),
+            (
+                "**bold** and *italic*, _too_.",
+                "<**>{b:bold}<**> and <*>{i:italic}<*>, <_>{i:too}<_>.",
+            ),
             ("***both*** (**a *b* c**)", "<***>{bi:both}<***> (<**>{b:a }<*>{bi:b}<*>{b: c}<**>)"),
             ("`a*b*c` ``x`y``", "<`>{c:a*b*c}<`> <``>{c:x`y}<``>"),
             ("> *so* it is", "{q:> }<*>{iq:so}<*>{q: it is}"),

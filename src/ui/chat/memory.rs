@@ -3,11 +3,12 @@
 
 use super::attention::UnreadAgain;
 use super::model::{Chat, ChatKey, Model, UnresolvedName};
+use super::{bundle, long};
 use crate::chat::command::Target;
 use crate::chat::ids::{ClusterId, ConversationId, MessageId, UserId};
 use crate::client::Recipient;
 use crate::limits;
-use crate::ui::editor::Editor;
+use crate::ui::editor::{Editor, is_command, unescaped};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -251,13 +252,27 @@ impl Model {
         let chats = self.chats.iter().filter(|c| !c.wanted.as_ref().is_some_and(|w| w.missing));
         let each = chats.filter_map(|chat| Some((key_of(chat, self.me)?, chat.kept())));
         memory.conversations.extend(each);
-        let (draft, sent) = (self.home.draft().to_owned(), self.home.history().to_vec());
+        let (draft, sent) = (self.home.draft(), self.home.history().to_vec());
         if !draft.is_empty() || !sent.is_empty() {
             memory
                 .conversations
                 .insert(HOME.to_owned(), SavedChat { draft, sent, ..SavedChat::default() });
         }
         memory
+    }
+
+    /// Removes the texts of a deleted message from the history of every input, and from the file.
+    pub(super) fn forget_sent(&mut self, texts: &[String]) {
+        if texts.is_empty() {
+            return;
+        }
+        let is_meant = |typed: &str| texts.iter().any(|text| has_sent(typed, text));
+        let editors = self.chats.iter_mut().map(|chat| &mut chat.editor);
+        editors.chain([&mut self.home]).for_each(|editor| editor.forget(is_meant));
+        for kept in self.memory.conversations.values_mut() {
+            kept.sent.retain(|typed| !is_meant(typed));
+        }
+        self.change();
     }
 
     /// Marks the state as unsaved.
@@ -275,6 +290,21 @@ impl Model {
         }
         self.unsaved = None;
         Some(self.memory())
+    }
+}
+
+/// Whether an entry of the input history has sent this text: alone, after a command such as `/msg`,
+/// or as one of several parts.
+fn has_sent(typed: &str, text: &str) -> bool {
+    if !long::fits(typed) {
+        let part = text.split_once('\n').filter(|_| bundle::part(text).is_some());
+        return typed.contains(part.map_or(text, |(_, part)| part));
+    }
+    match unescaped(typed).trim().strip_suffix(text.trim()) {
+        Some(before) => {
+            before.is_empty() || is_command(typed) && before.ends_with(char::is_whitespace)
+        }
+        None => false,
     }
 }
 

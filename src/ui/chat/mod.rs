@@ -14,7 +14,8 @@ pub(crate) mod long;
 pub(crate) mod markdown;
 pub(crate) mod memory;
 pub(crate) mod model;
-pub(crate) mod notes;
+pub(crate) mod new_room;
+mod notes;
 pub(crate) mod notify;
 pub(crate) mod room_requests;
 pub(crate) mod rooms;
@@ -50,6 +51,7 @@ mod queue;
 mod room_commands;
 mod search_requests;
 mod switcher;
+mod targets;
 #[cfg(test)]
 mod tests;
 mod text_commands;

@@ -10,6 +10,7 @@ use super::jump::Jump;
 use super::lines::LineCache;
 use super::list::{Entry, List};
 use super::memory::Memory;
+use super::queue::Waiting;
 use super::search::Search;
 use super::settings::Settings;
 use super::status::Outage;
@@ -50,7 +51,7 @@ pub(crate) enum Confirmation {
     Long,
     /// The user would need an invitation to come back.
     Leave,
-    /// It deletes a message for everybody.
+    /// It deletes a message for everybody, or discards an unsent one.
     Delete,
 }
 
@@ -115,6 +116,8 @@ pub(crate) struct Model {
     pub choice: Option<Choice>,
     /// The open list of rooms, members, conversations or waiting messages.
     pub list: Option<List>,
+    /// The messages that `/queue` listed last. Their numbers stay valid while others are sent.
+    pub queue_listed: Vec<Waiting>,
     pub search: Search,
     /// Rooms for a user without conversations; `None` until they were requested.
     pub offers: Option<Vec<Entry>>,
@@ -123,7 +126,7 @@ pub(crate) struct Model {
     pub key_at_ms: u64,
     /// Until when a second Ctrl+C quits.
     pub quit_until_ms: u64,
-    /// A text that is sent only after a second Enter, and why.
+    /// The open question, and what it is about. Only the next key or line can answer it.
     pub confirmation: Option<(Confirmation, String)>,
     /// The conversation whose end is in view, and since when.
     pub viewing: Option<(ChatKey, u64)>,
@@ -182,6 +185,7 @@ impl Model {
             help: None,
             choice: None,
             list: None,
+            queue_listed: Vec::new(),
             search: Search::default(),
             offers: None,
             focus: None,

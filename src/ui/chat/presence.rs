@@ -86,7 +86,7 @@ pub(super) fn draft_length(model: &Model) -> usize {
 pub(super) fn on_key(model: &Model, open: Option<ChatKey>, before: usize) -> Option<Effect> {
     let chat = model.current().filter(|chat| Some(chat.key) == open)?;
     let text = chat.editor.text();
-    let is_command = text.starts_with('/') && !text.starts_with("//");
+    let is_command = chat.editor.is_command();
     if text.len() == before || text.is_empty() || is_command || model.memory.hides_presence {
         return None;
     }

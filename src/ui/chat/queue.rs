@@ -31,6 +31,7 @@ pub(super) fn queue(
     if rest.is_empty() {
         let entries = all.iter().filter_map(|id| entry(model, *id)).collect();
         let title = "your queued messages".to_owned();
+        model.queue_listed.clone_from(&all);
         let kind = ListKind::Waiting(all);
         model.list = Some(List { kind, title, entries: Some(entries), selected: 0 });
         return Ok(());
@@ -38,9 +39,14 @@ pub(super) fn queue(
     let usage = "/queue, /queue edit NUMBER or /queue drop NUMBER";
     let (word, number) = rest.split_once(char::is_whitespace).ok_or(usage)?;
     let number: usize = number.trim().parse().map_err(|_| usage)?;
-    let chosen = number.checked_sub(1).and_then(|at| all.get(at)).copied();
-    let chosen =
-        chosen.ok_or_else(|| format!("No message {number}: the queue has {}", all.len()))?;
+    let listed = if model.queue_listed.is_empty() { &all } else { &model.queue_listed };
+    let chosen = number.checked_sub(1).and_then(|at| listed.get(at)).copied();
+    let chosen = chosen.ok_or_else(|| {
+        format!("No message {number}: the list had {}. /queue lists them again", listed.len())
+    })?;
+    if !all.contains(&chosen) {
+        return Err(format!("Message {number} no longer waits. /queue lists those that do"));
+    }
     match word {
         "edit" => withdraw(model, chosen, true, effects),
         "drop" => withdraw(model, chosen, false, effects),

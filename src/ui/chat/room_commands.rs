@@ -1,7 +1,9 @@
 //! Slash commands for rooms. Those that change a room need a connection: unlike messages, they are
 //! not queued.
 
+use super::commands::words;
 use super::model::{Chat, Confirmation, Model, Scroll};
+use super::new_room::NewRoom;
 use super::room_requests::{RoleChange, RoomOrder};
 use super::update::Effect;
 use super::{attention, list, rooms};
@@ -46,16 +48,9 @@ pub(super) fn list(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 }
 
 pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (name, rest) = words(rest);
-    if name.is_empty() {
-        return Err("/create #ROOM [private] [TOPIC]: the name is missing".to_owned());
-    }
+    let NewRoom { name, private, topic } = NewRoom::parse(rest)?;
     let name = room_name(name)?;
     online(model)?;
-    let (private, topic) = match words(rest) {
-        ("private", topic) => (true, topic),
-        _ => (false, rest),
-    };
     let chat = model.chat_for(&Recipient::Named(name.clone()));
     if model.chat_mut(chat).is_some_and(|chat| chat.room.is_some()) {
         return Err(format!("{name} exists already: /join {name}"));
@@ -147,6 +142,9 @@ fn set_role(
     change: RoleChange,
 ) -> CommandResult {
     let (room, ..) = here(model)?;
+    if name.starts_with('#') {
+        return Err(format!("{name} is a room: {command} needs the name of a user"));
+    }
     let name = name.trim_start_matches('@');
     if name.is_empty() {
         return Err(format!("{command} NAME: the name is missing. /who lists the members"));
@@ -188,11 +186,8 @@ fn online(model: &Model) -> CommandResult {
 }
 
 fn room_name(text: &str) -> Result<String, String> {
+    if text.starts_with('@') {
+        return Err(format!("{text} is a user; rooms begin with #. /msg {text} writes to them"));
+    }
     RoomName::fold(text).map(|name| name.to_string()).map_err(|error| error.to_string())
-}
-
-/// The first word, and what follows it.
-fn words(text: &str) -> (&str, &str) {
-    let (first, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-    (first, rest.trim_start())
 }

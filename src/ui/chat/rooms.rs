@@ -235,14 +235,13 @@ pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
 pub(super) fn on_joined(
     model: &mut Model,
     key: ChatKey,
-    result: Result<Option<ConversationId>, ClientError>,
+    result: Result<ConversationId, ClientError>,
     effects: &mut Vec<Effect>,
 ) {
     let Some(chat) = model.chat_mut(key) else { return };
     let (name, is_wanted) = (chat.title.clone(), chat.wanted.is_some());
     let why = match result {
-        Ok(None) => return,
-        Ok(Some(id)) => {
+        Ok(id) => {
             let known = model.by_id(id).map(|chat| chat.key);
             if let Some(other) = known.filter(|other| *other != key) {
                 model.merge(key, other);

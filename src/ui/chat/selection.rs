@@ -1,5 +1,6 @@
 //! Selecting a message, to copy it, to open its links, or to see what is known about it. While one
-//! is selected, characters are commands for it.
+//! is selected, some characters are commands for it. Any other one goes back to writing, so that a
+//! sentence typed by mistake does not run as a series of commands.
 
 use super::display::Change;
 use super::layout::Layout;
@@ -14,6 +15,8 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 /// Messages that PgUp and PgDn move by.
 const PAGE: usize = 10;
+/// The position after the last message.
+const END: At = At::Unsent(LocalId(u64::MAX));
 
 /// A message of a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,9 +34,12 @@ pub(crate) struct Selection {
     pub link: usize,
     /// The message's details, once the user has asked for them.
     pub details: Vec<String>,
-    /// The message was selected by a search, not by the user, so typed characters still go to the
+    /// The message was selected by a search or a command, so typed characters still go to the
     /// input.
     pub is_found: bool,
+    /// A letter was pressed since the message was selected. It may have begun a word, so the next
+    /// letter cannot ask for a deletion.
+    pub has_typed: bool,
 }
 
 /// Carries out a key for the selected message.
@@ -56,20 +62,23 @@ pub(super) const KEYS: &[MessageKey] = &[
     key('o', "open the link in the browser", open_link),
     key('r', "answer it with what you write next", reply),
     key('e', "edit it, if it is yours", edit),
-    key('d', "delete it for everybody; asks for a second d", delete),
+    key('d', "delete it for everybody; Enter confirms", delete),
     key('+', "add or remove a reaction, such as :thumbsup:", react),
     key('i', "its ID, its place in the log, and which servers have it", inspect::ask),
     key('R', "send it again, if it failed", retry),
-    key('x', "discard it, if it failed or still waits", discard),
+    key('x', "discard it, if it failed or still waits; Enter confirms", discard),
 ];
 
 impl Chat {
-    /// The text of a message as it was written or edited; `None` if there is no such message, or if
-    /// it is a change of the room or of another message.
+    /// The text of a message as it was written or edited; for a note, the topic that it has set.
+    /// `None` for other changes of the room, and for changes of messages.
     #[must_use]
     pub(crate) fn text_at(&self, at: At) -> Option<&str> {
         match at {
-            At::Committed(seq) => self.text_of(self.messages.get(&seq)?),
+            At::Committed(seq) => {
+                let message = self.messages.get(&seq)?;
+                self.text_of(message).or_else(|| self.topic_of(message))
+            }
             At::Unsent(id) => self.pending.get(&id).map(|pending| &*pending.text),
         }
     }
@@ -80,20 +89,18 @@ impl Chat {
         self.selection.as_ref().filter(|selection| self.text_at(selection.at).is_some())
     }
 
-    /// The `n`-th message from the end, counted from 1.
-    #[must_use]
-    pub(super) fn nth_last(&self, n: usize) -> Option<At> {
-        let newest = self.above(At::Unsent(LocalId(u64::MAX)));
-        std::iter::successors(newest, |at| self.above(*at)).nth(n.checked_sub(1)?)
+    /// All that can be selected, the newest first.
+    pub(super) fn selectable(&self) -> impl Iterator<Item = At> {
+        std::iter::successors(self.above(END), |at| self.above(*at))
     }
 
-    /// The message before this one, without changes of the room or of other messages.
+    /// The message or topic before this one.
     pub(super) fn above(&self, at: At) -> Option<At> {
         let (end, unsent) = match at {
             At::Committed(seq) => (seq, None),
             At::Unsent(id) => (u64::MAX, self.pending.range(..id).next_back()),
         };
-        let is_text = |(_, message): &(&u64, &Message)| !message.is_quiet();
+        let is_text = |(_, message): &(&u64, &Message)| is_selectable(message);
         let committed = || self.messages.range(..end).rev().find(is_text);
         let unsent = unsent.map(|(id, _)| At::Unsent(*id));
         unsent.or_else(|| committed().map(|(seq, _)| At::Committed(*seq)))
@@ -103,7 +110,7 @@ impl Chat {
         let (committed, first) = match at {
             At::Committed(seq) => {
                 let mut later = self.messages.range(seq.saturating_add(1)..);
-                (later.find(|(_, message)| !message.is_quiet()), LocalId(0))
+                (later.find(|(_, message)| is_selectable(message)), LocalId(0))
             }
             At::Unsent(id) => (None, LocalId(id.0.saturating_add(1))),
         };
@@ -113,13 +120,17 @@ impl Chat {
     }
 }
 
+fn is_selectable(message: &Message) -> bool {
+    !message.is_quiet() || message.topic().is_some()
+}
+
 /// Selects the last message in view.
 pub(super) fn start(model: &mut Model) {
     let Some(layout) = Layout::of(model) else { return };
     let Some(chat) = model.current() else {
         return model.show_info("No conversation is open");
     };
-    let newest = || chat.nth_last(1);
+    let newest = || chat.above(END);
     let last = match chat.scroll {
         Scroll::Bottom => newest(),
         Scroll::At { .. } => {
@@ -136,7 +147,8 @@ pub(super) fn start(model: &mut Model) {
 /// Selects a message of the open conversation and brings it into view.
 pub(super) fn select(model: &mut Model, at: At) {
     if let Some(chat) = model.current_mut() {
-        chat.selection = Some(Selection { at, link: 0, details: Vec::new(), is_found: false });
+        chat.selection =
+            Some(Selection { at, link: 0, details: Vec::new(), is_found: false, has_typed: false });
     }
     show(model);
 }
@@ -147,6 +159,11 @@ pub(super) fn select_in_context(model: &mut Model, at: At) {
     if let (Some(chat), At::Committed(seq)) = (model.current_mut(), at) {
         chat.scroll = Scroll::At { seq, line: -i64::from(height / 3) };
     }
+    point_out(model, at);
+}
+
+/// Marks a message for a command or a search. Typed characters still go to the input.
+pub(super) fn point_out(model: &mut Model, at: At) {
     select(model, at);
     if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
         selection.is_found = true;
@@ -200,9 +217,22 @@ pub(super) fn press(
         select(model, at);
         return true;
     }
-    let deletes = matches!(model.confirmation, Some((Confirmation::Delete, _)));
-    if deletes && typed != Some('d') {
-        model.confirmation = None;
+    if matches!(model.confirmation, Some((Confirmation::Delete, _))) {
+        let (asked, run): (char, Run) = match at {
+            At::Committed(_) => ('d', delete),
+            At::Unsent(_) => ('x', discard),
+        };
+        if action == Some(Action::Send) {
+            run(model, at, effects);
+            end(model);
+            return true;
+        }
+        if action.is_none() && typed.is_some() {
+            // The letter that asked was the beginning of a word.
+            end(model);
+            model.editor_mut().0.insert(asked);
+            return false;
+        }
     }
     match (action, typed) {
         (Some(Action::Up | Action::LineUp), _) | (None | Some(Action::Select), Some('k')) => {
@@ -219,8 +249,18 @@ pub(super) fn press(
         (Some(Action::Escape | Action::Select | Action::Interrupt), _) => end(model),
         (None, Some('?')) => model.help = Some(help::of_selection(&model.settings.keymap)),
         (None, Some(_)) => match KEYS.iter().find(|known| keymap::typed(key) == Some(known.key)) {
-            Some(known) => (known.run)(model, at, effects),
-            None => model.show_info("? lists the keys for this message, Esc goes back to writing"),
+            Some(known) => {
+                (known.run)(model, at, effects);
+                if let Some(chat) = model.current_mut()
+                    && let Some(selection) = &mut chat.selection
+                {
+                    selection.has_typed = true;
+                }
+            }
+            None => {
+                end(model);
+                return false;
+            }
         },
         // These keys would change the input, which does not have the focus.
         (Some(Action::Edit(_) | Action::Complete | Action::DeleteOrQuit), _) | (None, None) => {}
@@ -232,9 +272,8 @@ pub(super) fn press(
 fn step(model: &mut Model, from: At, next: fn(&Chat, At) -> Option<At>, most: usize) {
     let Some(chat) = model.current() else { return };
     let passed = std::iter::successors(next(chat, from), |at| next(chat, *at));
-    if let Some(at) = passed.take(most).last() {
-        select(model, at);
-    }
+    let at = passed.take(most).last().unwrap_or(from);
+    select(model, at);
 }
 
 /// Shows a long message as a whole, or folds it again.
@@ -250,6 +289,7 @@ fn unfold(model: &mut Model, at: At) {
 
 fn copy(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let Some(text) = model.current().and_then(|chat| bundle::text(chat, at)) else { return };
+    end(model);
     copy_text(model, &text, effects);
 }
 
@@ -294,6 +334,7 @@ pub(super) fn open(model: &mut Model, link: String, effects: &mut Vec<Effect>) {
         model.show_error("The link has hidden characters and is not opened: copy it instead");
         return;
     }
+    end(model);
     model.show_info(format!("Opening {link}"));
     effects.push(Effect::OpenLink(link));
 }
@@ -307,6 +348,7 @@ fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let done = match at {
         At::Committed(_) => intent::edit(model, at),
         At::Unsent(id) => {
+            end(model);
             effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
             Ok(())
         }
@@ -316,7 +358,9 @@ fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 
 fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let done = match at {
-        At::Committed(_) => intent::delete(model, at, "d again deletes it", effects),
+        At::Committed(_) => {
+            may_ask(model, 'd').and_then(|()| intent::delete(model, at, "Enter confirms", effects))
+        }
         At::Unsent(_) => Err("That message has not been sent yet; x discards it".to_owned()),
     };
     explain(model, done);
@@ -325,6 +369,15 @@ fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 fn react(model: &mut Model, at: At, _: &mut Vec<Effect>) {
     let done = intent::react(model, at);
     explain(model, done);
+}
+
+/// Fails if the key for a deletion may be the end of a word such as "did", which Enter follows.
+fn may_ask(model: &Model, key: char) -> Result<(), String> {
+    let selection = model.current().and_then(Chat::selected);
+    if model.confirmation.is_none() && selection.is_some_and(|selection| selection.has_typed) {
+        return Err(format!("To remove it, select it again and press {key} first"));
+    }
+    Ok(())
 }
 
 /// Says why a key does nothing.
@@ -346,9 +399,15 @@ fn retry(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 }
 
 fn discard(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
-    match at {
-        At::Unsent(id) => effects.push(Effect::Withdraw { ids: vec![id], edit: None }),
-        At::Committed(_) => model.show_info("That message was already sent"),
+    let At::Unsent(id) = at else { return model.show_info("That message was already sent") };
+    let confirmation = Some((Confirmation::Delete, id.0.to_string()));
+    if model.confirmation == confirmation {
+        effects.push(Effect::Withdraw { ids: vec![id], edit: None });
+    } else if let Err(why) = may_ask(model, 'x') {
+        model.show_info(why);
+    } else {
+        model.confirmation = confirmation;
+        model.show_info("Discards this unsent message: Enter confirms");
     }
 }
 

@@ -100,9 +100,18 @@ fn entry(chat: &Chat) -> Entry {
     Entry { name: chat.title.clone(), detail, user: chat.peer }
 }
 
+/// Whether a name is of the kind that a search asks for: `#` selects rooms, `@` users, and no sign
+/// both.
+pub(super) fn has_sign(name: &str, search: &str) -> bool {
+    !search.starts_with(if name.starts_with('#') { '@' } else { '#' })
+}
+
 /// Fuzzy match score: all letters of the search must appear in the name, in this order. Letters at
 /// the beginning of a word and next to each other count more. `None` if the name does not match.
 fn fit(name: &str, search: &str) -> Option<u32> {
+    if !has_sign(name, search) {
+        return None;
+    }
     let name: Vec<char> = name.trim_start_matches('#').to_lowercase().chars().collect();
     let mut points = 0;
     let mut at = 0;
@@ -131,6 +140,8 @@ mod tests {
         assert_eq!(best("ca", &["alicia", "carol", "oscar"]), Some("carol"));
         assert_eq!(best("wd", &["#world", "#web-dev"]), Some("#web-dev"));
         assert_eq!(best("#OPS", &["ops-bot", "#ops"]), Some("#ops"));
+        assert_eq!(best("@ops", &["ops-bot", "#ops"]), Some("ops-bot"));
+        assert_eq!(best("#ops", &["ops", "#shops"]), Some("#shops"));
         assert_eq!(best("x", &["bob"]), None);
         assert_eq!(fit("bob", ""), Some(0));
     }

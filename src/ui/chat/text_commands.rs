@@ -1,11 +1,13 @@
 //! Slash commands for reading and copying messages.
 
 use super::model::{Chat, Model};
+use super::selection::At;
+use super::targets::{self, Usual};
 use super::update::Effect;
 use super::{bundle, inspect, jump, keys, links, selection};
 
 /// The number after a command, which counts from the end; without one, 1.
-fn number(rest: &str) -> Result<usize, String> {
+pub(super) fn number(rest: &str) -> Result<usize, String> {
     match rest.parse() {
         _ if rest.is_empty() => Ok(1),
         Ok(number @ 1..) => Ok(number),
@@ -13,16 +15,22 @@ fn number(rest: &str) -> Result<usize, String> {
     }
 }
 
+/// The message that a command's argument selects.
+fn message(model: &Model, rest: &str) -> Result<At, String> {
+    number(rest)?;
+    Ok(targets::find(model, rest, Usual::Last)?.0)
+}
+
 pub(super) fn copy(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let number = number(rest)?;
-    let text = model.current().and_then(|chat| bundle::text(chat, chat.nth_last(number)?));
+    let at = message(model, rest)?;
+    let text = model.current().and_then(|chat| bundle::text(chat, at));
     let text = text.ok_or("There is no such message here")?;
     selection::copy_text(model, &text, effects);
     Ok(())
 }
 
 /// The link that a command's argument selects.
-fn link(model: &Model, rest: &str) -> Result<String, String> {
+pub(super) fn link(model: &Model, rest: &str) -> Result<String, String> {
     let number = number(rest)?;
     let link = model.current().and_then(|chat| links::nth_last(chat, number));
     Ok(link.ok_or("There is no such link among the loaded messages")?.to_owned())
@@ -46,7 +54,7 @@ pub(super) fn go(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(
     let seq: u64 = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
     let named = |chat: &&Chat| match name {
         "" => Some(chat.key) == model.open,
-        name => chat.title == name,
+        name => chat.title.eq_ignore_ascii_case(name.strip_prefix('@').unwrap_or(name)),
     };
     let found = model.chats.iter().find(named).and_then(|chat| chat.id);
     jump::to_message(model, found.ok_or(format!("No conversation {name:?}"))?, seq)
@@ -58,10 +66,8 @@ pub(super) fn inspect(
     rest: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let number = number(rest)?;
-    let found = model.current().and_then(|chat| chat.nth_last(number));
-    let at = found.ok_or("There is no such message here")?;
-    selection::select(model, at);
+    let at = message(model, rest)?;
+    selection::point_out(model, at);
     inspect::ask(model, at, effects);
     Ok(())
 }
@@ -75,7 +81,7 @@ pub(super) fn editor(
         // In plain mode, the draft was set aside for the command.
         keys::restore_draft(model);
     } else {
-        model.editor_mut().0.set(rest);
+        model.editor_mut().0.set_pasted(rest);
     }
     keys::compose(model, effects);
     Ok(())

@@ -213,9 +213,12 @@ impl<'a> Frame<'a> {
         let time = if again { String::new() } else { self.clock.text(&at) };
         let next = self.next(chat, seq);
         match &message.content {
-            Content::Note(_) => self.push_notes(chat, &mut rows, time, seq..next),
+            Content::Note(_) if !is_selected(chat, seq) => {
+                self.push_notes(chat, &mut rows, time, seq..next);
+            }
             Content::Change(_) => {}
-            Content::Text(_) | Content::Mention(_) | Content::Deleted => {
+            // A selected topic is shown like a message of the user who set it.
+            Content::Text(_) | Content::Mention(_) | Content::Deleted | Content::Note(_) => {
                 let own = Some(message.sender) == self.me;
                 let head = Head {
                     time,
@@ -225,7 +228,7 @@ impl<'a> Frame<'a> {
                     mention: !own && matches!(message.content, Content::Mention(_)),
                 };
                 let at = At::Committed(seq);
-                let text = chat.text_of(message).unwrap_or_default();
+                let text = chat.text_at(at).unwrap_or_default();
                 let suffix = self.suffix(chat, seq, message);
                 let about = message.about.filter(|_| !chat.is_deleted(message));
                 self.push_text(chat, &mut rows, head, &MessageView { at, about, text, suffix });
@@ -285,6 +288,8 @@ impl<'a> Frame<'a> {
         a.1.is_note()
             && b.1.is_note()
             && a.0 + 1 == b.0
+            && !is_selected(chat, a.0)
+            && !is_selected(chat, b.0)
             && !b.0.is_multiple_of(NOTES)
             && chat.marker.is_none_or(|(first, _)| first != b.0)
             && (a.1.at_ms / QUARTER_MS == b.1.at_ms / QUARTER_MS
@@ -318,10 +323,9 @@ impl<'a> Frame<'a> {
     }
 
     fn push_notes(&self, chat: &Chat, rows: &mut Vec<Row>, time: String, seqs: Range<u64>) {
-        let notes = chat.messages.range(seqs).filter_map(|(_, message)| match &message.content {
-            Content::Note(note) => Some((self.nick(chat, message), note.as_ref())),
-            _ => None,
-        });
+        let notes = chat.messages.range(seqs).filter(|(_, message)| message.is_note());
+        let notes: Vec<_> = notes.map(|(_, message)| (message, chat.note_of(message))).collect();
+        let notes = notes.iter().map(|(message, note)| (self.nick(chat, message), note.as_deref()));
         let room = self.width.saturating_sub(self.indent(chat)).max(1);
         let mut text = notes::line(notes);
         let mut time = Some(time);
@@ -610,6 +614,10 @@ pub(crate) struct Gap {
     pub last: u64,
     /// The view approaches the gap from above: load its first messages, not its last.
     pub from_above: bool,
+}
+
+fn is_selected(chat: &Chat, seq: u64) -> bool {
+    chat.selection.as_ref().is_some_and(|selection| selection.at == At::Committed(seq))
 }
 
 /// The unsent own message that the notice follows.

@@ -11,10 +11,10 @@ use super::search::{SearchEffect, SearchMsg};
 use super::settings::Settings;
 use super::timeline::Frame;
 use super::{attention, clipboard, events, inspect, jump, keys, long, members, mouse, notify};
-use super::{preferences, presence, rooms, search, selection, status, waiting};
+use super::{preferences, presence, rooms, search, selection, status, targets, waiting};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::mentions::Mentions;
-use crate::chat::message::{Body, KIND_TEXT, Run};
+use crate::chat::message::{Body, KIND_DELETION, KIND_TEXT, Run};
 use crate::chat::refusal::Refusal;
 use crate::client::{
     ClientError, ClientEvent, Connection, FoundUser, LocalId, Presence, PresenceSettings,
@@ -22,7 +22,7 @@ use crate::client::{
 };
 use crate::limits;
 use crate::wire::message::{ConversationInfo, Member};
-use crossterm::event::{KeyEvent, MouseEvent};
+use crossterm::event::{KeyEvent, KeyEventKind, MouseEvent};
 
 /// Messages per page of history.
 pub(crate) const PAGE: u64 = 100;
@@ -30,6 +30,8 @@ pub(crate) const PAGE: u64 = 100;
 pub(super) const PASTE_BYTES: usize = 8 * limits::BODY_BYTES;
 /// A failed page is requested again after this time, in milliseconds.
 const FETCH_AGAIN_MS: u64 = 1_000;
+/// In plain mode, a question can be answered for this long, in milliseconds.
+const PLAIN_QUESTION_MS: u64 = 60_000;
 
 /// Input of [`update`].
 #[derive(Clone, Debug)]
@@ -85,11 +87,10 @@ pub(crate) enum Msg {
         chat: ChatKey,
         result: Result<Vec<Run>, ClientError>,
     },
-    /// The answer to [`Effect::Join`] or [`Effect::Create`]. A created room has no ID here; it
-    /// follows as an event.
+    /// The answer to [`Effect::Join`], or why [`Effect::Create`] failed.
     Joined {
         chat: ChatKey,
-        result: Result<Option<ConversationId>, ClientError>,
+        result: Result<ConversationId, ClientError>,
     },
     /// The answer to [`Effect::ChangeRoom`].
     RoomChanged {
@@ -233,17 +234,16 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let mut effects = Vec::new();
     match msg {
         Msg::Now(now_ms) => model.now_ms = model.now_ms.max(now_ms),
+        Msg::Key(key) if key.kind == KeyEventKind::Release => {}
         Msg::Key(key) => {
             let (open, length) = (model.open, presence::draft_length(model));
-            touch(model);
-            keys::press(model, key, &mut effects);
+            on_input(model, |model| keys::press(model, key, &mut effects));
             model.touched |= open.is_some() && open == model.open;
             effects.extend(presence::on_key(model, open, length));
         }
         Msg::Line(text) => {
-            let open = model.open;
-            touch(model);
-            keys::line(model, &text, &mut effects);
+            let (open, previous_ms) = (model.open, model.key_at_ms);
+            on_input(model, |model| keys::line(model, &text, previous_ms, &mut effects));
             model.touched |= open.is_some() && open == model.open;
         }
         Msg::Mouse(event) => {
@@ -251,9 +251,8 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             mouse::on_mouse(model, event);
         }
         Msg::Paste(text) => {
-            touch(model);
             model.touched = true;
-            paste(model, &text);
+            on_input(model, |model| paste(model, &text));
         }
         Msg::Resize(columns, rows) => model.size = (columns, rows),
         Msg::Focus(focused) => model.focus = Some(focused),
@@ -288,6 +287,30 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     effects
 }
 
+/// Handles a key, a line or a paste. A question can be answered only by the next one of these, and
+/// only while it is shown: a later Enter was meant for something else.
+fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
+    let is_shown = if model.is_plain {
+        model.now_ms.saturating_sub(model.key_at_ms) < PLAIN_QUESTION_MS
+    } else {
+        model.flash.is_some()
+    };
+    if !is_shown {
+        model.confirmation = None;
+    }
+    let asked = model.confirmation.clone();
+    if asked.is_some() {
+        model.flash = None;
+    }
+    touch(model);
+    targets::fix(model);
+    handle(model);
+    if model.confirmation == asked {
+        model.confirmation = None;
+    }
+    targets::fix(model);
+}
+
 /// Records user activity. Any key removes a hint; an error stays for a while.
 fn touch(model: &mut Model) {
     model.key_at_ms = model.now_ms;
@@ -299,7 +322,10 @@ fn touch(model: &mut Model) {
 fn composed(model: &mut Model, result: Result<String, String>) {
     model.is_composing = false;
     match result {
-        Ok(text) => model.editor_mut().0.set(&clipboard::clean(&text)),
+        Ok(text) if model.editor().is_command() => {
+            model.editor_mut().0.set(&clipboard::clean(&text));
+        }
+        Ok(text) => model.editor_mut().0.set_pasted(&clipboard::clean(&text)),
         Err(why) => model.show_error(why),
     }
     touch(model);
@@ -406,13 +432,17 @@ pub(super) fn put_run(model: &mut Model, key: ChatKey, run: &Run) -> u64 {
     if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
         chat.names.insert(run.sender, run.sender_name.clone());
     }
-    let mut new = 0;
+    let (mut new, mut deleted) = (0, Vec::new());
     for (seq, body) in (run.first_seq..).zip(&run.bodies) {
         let content = chat.content(is_named, run.sender, body);
         let (id, at_ms, sender) = (run.id(seq - run.first_seq), run.at_ms, run.sender);
         let message = Message { id, at_ms, sender, about: body.refers_to, content };
+        if let Some(target) = body.refers_to.filter(|_| body.kind == KIND_DELETION) {
+            deleted.append(&mut chat.own_texts(me, target));
+        }
         new += u64::from(chat.put(me, seq, message));
     }
+    model.forget_sent(&deleted);
     new
 }
 

@@ -13,7 +13,7 @@ use super::list::members_text;
 use super::model::{Chat, Model, Scroll};
 use super::status::{self, Outage};
 use super::timeline::{self, Row, Window};
-use super::{intent, presence, selection};
+use super::{intent, presence, selection, targets};
 use crate::chat::write::RoomRole;
 use crate::ui::theme::{Role, Theme};
 use crate::ui::{cells, paint};
@@ -288,7 +288,10 @@ impl Painter<'_> {
         let hint = match &self.model.flash {
             Some(flash) => Some((flash.text.clone(), flash.error)),
             None => {
-                let about = selection::summary(self.model).or_else(|| intent::summary(self.model));
+                let model = self.model;
+                let about = selection::summary(model)
+                    .or_else(|| targets::describe(model, &model.editor().as_typed()))
+                    .or_else(|| intent::summary(model));
                 about.map(|text| (text, false))
             }
         };

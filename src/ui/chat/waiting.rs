@@ -119,13 +119,9 @@ pub(super) fn not_sent(model: &mut Model, key: ChatKey, texts: &[String], why: &
 
 /// Puts a text into the input, before what is already there.
 fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
-    let text = intent::typed(text);
     match model.chat_mut(key) {
-        Some(chat) => chat.prepend_to_draft(&text),
-        None => {
-            let written = model.home.text().to_owned();
-            model.home.set(&if written.is_empty() { text } else { format!("{text}\n{written}") });
-        }
+        Some(chat) => chat.prepend_to_draft(text),
+        None => model.home.set_pasted(&intent::above(text, model.home.text())),
     }
     model.change();
 }

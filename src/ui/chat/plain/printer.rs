@@ -329,8 +329,8 @@ impl Printer {
                 let text = chat.text_of(message).unwrap_or_default();
                 out.extend(text_lines(&format!("{begin}: "), text));
             }
-            Content::Note(note) => {
-                let note = notes::line(std::iter::once((name, note.as_ref())));
+            Content::Note(_) => {
+                let note = notes::line(std::iter::once((name, chat.note_of(message).as_deref())));
                 out.push(format!("{stamp}{note}"));
             }
             Content::Change(Change::Edit(text)) => {

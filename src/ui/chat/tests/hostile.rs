@@ -255,7 +255,8 @@ fn pasted_text_and_commands_are_displayed_harmlessly() {
             let mut b = Bench::new(80, 24, 2);
             b.keys("alt+1");
             b.say(1, BOB, 1, &["hello", "again"]);
-            b.msg(Msg::Paste(format!("{before}{text}")));
+            b.keys(&before.replace(' ', "_"));
+            b.msg(Msg::Paste(text.clone()));
             // Complete the text, move through it, and send it.
             for keys in ["tab", "home right up ctrl+e", "enter"] {
                 b.keys(keys);

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::chat::ids::MessageId;
+use crate::chat::note::Note;
 use crate::client::ClientError;
 
 /// ID of a message of the conversation with bob.
@@ -47,6 +48,7 @@ fn an_own_message_is_edited_in_the_input_and_the_draft_comes_back() {
     b.keys("ctrl+u thanks enter");
     assert_eq!(sent(&mut b), [Body::edit("thanks", id(2))]);
     assert_eq!(b.text(), "half");
+    assert!(b.flash().contains("Earlier versions stay in exports"), "{}", b.flash());
     b.keys("ctrl+o e enter");
     assert_eq!((sent(&mut b), b.text()), (vec![], "half"), "nothing has changed");
     b.keys("ctrl+o e esc ctrl+o k e");
@@ -54,16 +56,147 @@ fn an_own_message_is_edited_in_the_input_and_the_draft_comes_back() {
 }
 
 #[test]
-fn a_message_is_deleted_after_a_second_key() {
+fn a_deletion_is_confirmed_by_enter_while_its_question_is_shown() {
     let mut b = bench();
     b.keys("ctrl+o d");
-    assert!(b.flash().starts_with("Deletes \"alice: thakns\" for everybody"), "{}", b.flash());
-    b.keys("k j d");
+    assert_eq!(b.flash(), "Deletes \"alice: thakns\" for everybody: Enter confirms");
+    b.keys("up down enter d");
+    b.after(9_000);
+    b.keys("enter esc /delete enter ctrl+u /delete enter ctrl+u");
     assert!(sent(&mut b).is_empty());
-    b.keys("d");
+    b.keys("ctrl+o k d");
+    assert_eq!(b.flash(), "Only the author can delete a message");
+    b.keys("j d enter");
     assert_eq!(sent(&mut b), [Body::deletion(id(2))]);
-    b.keys("k d d");
-    assert_eq!((sent(&mut b), b.flash()), (vec![], "Only the author can delete a message"));
+}
+
+#[test]
+fn words_that_are_typed_by_mistake_remove_nothing() {
+    let letters = ["", "d", "x", "i", "o", "u", "y", "k", "R", "a", "_"];
+    for is_unsent in [false, true] {
+        for n in 0..letters.len().pow(3) {
+            let letter = |place| letters[n / letters.len().pow(place) % letters.len()];
+            let word = [letter(0), letter(1), letter(2)].concat();
+            let mut b = Bench::new(80, 24, 0);
+            b.say(1, ALICE, 1, &["one", "two"]);
+            if is_unsent {
+                b.queue(1, 1, "three");
+            }
+            b.keys(&format!("alt+1 ctrl+o '{word} enter"));
+            let discards = b.effects.iter().any(|effect| matches!(effect, Effect::Withdraw { .. }));
+            let removes = discards || sent(&mut b).iter().any(Body::is_change);
+            // `k` selects another message, as the arrow does.
+            let is_meant = matches!(word.rsplit('k').next(), Some("d" | "x"));
+            assert!(!removes || is_meant, "{word}");
+        }
+    }
+    let mut b = bench();
+    b.keys("ctrl+o y added enter ctrl+o done enter");
+    assert_eq!(sent(&mut b), [Body::text("added"), Body::text("done")]);
+}
+
+#[test]
+fn the_target_of_a_command_is_fixed_and_shown_while_it_is_typed() {
+    for (typed, hint, body) in [
+        ("react_ok", " Reacts to bob: deploy is out ", Body::reaction("ok", id(1))),
+        ("reply_yes", " Answers bob: deploy is out ", Body::reply("yes", id(1))),
+        ("reply_1_node", " Answers alice: thakns ", Body::reply("node", id(2))),
+        ("delete_1 enter", " Deletes \"alice: thakns\"", Body::deletion(id(2))),
+    ] {
+        let mut b = bench();
+        b.keys("/");
+        b.say(1, BOB, 3, &["shall I wipe db1?"]);
+        b.keys(typed);
+        assert!(b.screen().contains(hint), "{}", b.screen());
+        b.say(1, BOB, 4, &["or db2?"]);
+        b.keys("enter /reply_no enter");
+        assert_eq!(sent(&mut b), [body, Body::reply("no", id(4))]);
+    }
+    let mut b = bench();
+    b.say(1, BOB, 3, &["https://a.example"]);
+    b.keys("/open");
+    b.say(1, BOB, 4, &["https://b.example"]);
+    b.keys("enter");
+    assert!(b.effects.contains(&Effect::OpenLink("https://a.example".into())));
+}
+
+#[test]
+fn pasted_text_is_sent_as_it_is() {
+    for text in ["// retry\nretry(3);", "/var/log is full", "/quit", " /delete", "///"] {
+        let mut b = bench();
+        b.msg(Msg::Paste(text.into()));
+        assert_eq!(b.text(), text);
+        b.keys("home x backspace ctrl+_ ctrl+_ enter up enter");
+        // Only the history has forgotten that the space was pasted.
+        if text.starts_with(' ') {
+            b.keys("enter");
+        }
+        assert_eq!(b.sent(), [text, text]);
+        b.msg(Msg::Composed(Ok(text.into())));
+        b.keys("enter");
+        assert_eq!(b.sent(), [text]);
+    }
+    let mut b = bench();
+    b.msg(Msg::Paste("/etc".into()));
+    b.keys("home see_ enter");
+    b.msg(Msg::Paste("/etc".into()));
+    b.keys("ctrl+u /reply_");
+    b.msg(Msg::Paste("//etc".into()));
+    b.keys("enter");
+    assert_eq!(sent(&mut b), [Body::text("see /etc"), Body::reply("//etc", id(1))]);
+}
+
+#[test]
+fn a_deleted_message_leaves_the_history_of_every_input() {
+    let mut b = Bench::new(100, 24, 0);
+    b.keys("/msg_bob_hunter2 enter hunter2 enter not_hunter2 enter");
+    b.say(1, ALICE, 1, &["hunter2"]);
+    let saved = |b: &Bench| serde_json::to_string(&b.model.memory()).unwrap();
+    assert_eq!(saved(&b).matches("hunter2").count(), 3);
+    // From another device.
+    let bodies = vec![Body::deletion(id(1))];
+    b.tell(ClientEvent::Messages(Run { bodies, ..run(1, ALICE, 2, &[]) }));
+    assert_eq!(saved(&b).matches("hunter2").count(), 1);
+    b.keys("up up");
+    assert_eq!(b.text(), "not hunter2");
+}
+
+#[test]
+fn an_owner_deletes_a_former_topic() {
+    let topic = |text: &str| Note::Topic(text.into()).body();
+    for keys in ["ctrl+o up d enter", "/delete_topic_2 enter enter"] {
+        let mut b = Bench::new(100, 24, 0);
+        let mut ops = room(2, "ops", &[ALICE, BOB], 0, 0);
+        ops.room.as_mut().unwrap().role = RoomRole::Owner;
+        b.tell(ClientEvent::Conversation(ops));
+        b.post(2, BOB, 1, vec![topic("key hunter2"), topic("what runs"), topic("")]);
+        b.keys("/switch_#ops enter");
+        b.keys(keys);
+        assert_eq!(sent(&mut b), [Body::deletion(id(1))]);
+        b.post(2, ALICE, 4, vec![Body::deletion(id(1))]);
+        let screen = b.screen();
+        assert!(screen.contains("topic: (deleted)") && !screen.contains("hunter2"), "{screen}");
+    }
+}
+
+#[test]
+fn a_sign_chooses_between_a_room_and_a_user_of_the_same_name() {
+    let mut b = bench();
+    b.tell(ClientEvent::Conversation(room(2, "bob", &[ALICE, BOB], 0, 0)));
+    for (keys, title) in [
+        ("/switch_#bob enter", "#bob"),
+        ("/switch_@bob enter", "bob"),
+        ("/switch_#b enter", "#bob"),
+        ("ctrl+g @b enter", "bob"),
+        ("ctrl+g #b enter", "#bob"),
+        ("/go_@bob/1 enter", "bob"),
+        ("/msg_@#bob enter", "bob"),
+        ("ctrl+u /switch_bob enter", "bob"),
+    ] {
+        b.keys(keys);
+        assert_eq!(b.model.current().unwrap().title, title, "{keys}");
+    }
+    assert_eq!(b.flash(), "A room and a user have this name: /switch #bob or @bob");
 }
 
 #[test]

@@ -139,6 +139,30 @@ fn a_draft_outlives_commands() {
 }
 
 #[test]
+fn a_command_asks_if_a_message_arrived_while_its_line_was_typed() {
+    let mut output = PlainOutput::new(0);
+    output.bench.say(1, BOB, 1, &["shall I restart?"]);
+    output.line("/switch bob");
+    output.after(1_000);
+    output.bench.say(1, BOB, 2, &["shall I wipe db1?"]);
+    output.lines();
+    let asked = output.line("/reply yes");
+    assert_eq!(asked[0], "A message has just arrived. Answers bob: shall I wipe db1?");
+    assert_eq!(output.bench.sent(), [""; 0]);
+    output.bench.say(1, BOB, 3, &["or db2?"]);
+    assert!(output.line("").contains(&"Answered bob: shall I wipe db1?".to_owned()));
+    let bodies = [Body::reply("yes", run(1, BOB, 2, &[]).id(0))];
+    let is_reply =
+        |effect: &Effect| matches!(effect, Effect::Write { bodies: b, .. } if *b == bodies);
+    assert!(output.bench.effects.drain(..).any(|effect| is_reply(&effect)));
+    output.after(1_000);
+    output.bench.say(1, BOB, 4, &["done"]);
+    output.after(30_000);
+    output.line("/reply thanks");
+    assert_eq!(output.bench.sent(), ["thanks"]);
+}
+
+#[test]
 fn a_saved_draft_is_not_sent_with_the_first_line() {
     let mut output = PlainOutput::new(0);
     output.line("/switch bob");

@@ -149,7 +149,7 @@ fn links_open_only_by_a_key_and_only_if_they_are_what_they_seem() {
     assert_eq!(opened(&b), ["https://b.example"]);
     assert_eq!(b.flash(), "Opening https://b.example");
     assert_eq!(copied(&mut b), ["http://a.example/1", "https://b.example"]);
-    b.keys("k o");
+    b.keys("ctrl+o k o");
     assert!(b.flash().contains("has hidden characters"), "{}", b.flash());
     b.keys("k o u");
     assert_eq!(b.flash(), "That message has no link");
@@ -164,9 +164,7 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     b.keys("ctrl+o");
     assert_eq!(b.flash(), "No messages here");
     b.say(1, BOB, 1, &["one", "two", "three"]);
-    b.keys("draft ctrl+o q");
-    assert_eq!(b.flash(), "? lists the keys for this message, Esc goes back to writing");
-    b.keys("up up up up");
+    b.keys("draf ctrl+o t ctrl+o up up up up");
     let selected = |b: &Bench| b.model.current().unwrap().selected().map(|known| known.at);
     assert_eq!((selected(&b), b.text()), (Some(At::Committed(1)), "draft"));
     b.keys("?");
@@ -206,7 +204,7 @@ fn the_state_is_shown_in_words() {
     b.keys("ctrl+o");
     assert_eq!(state(&b), "alice 14:02: waits on this machine");
     b.refuse(1, Refusal::NotMember);
-    b.keys("R x");
+    b.keys("R esc ctrl+o x enter");
     assert!(b.effects.contains(&Effect::Retry(vec![LocalId(1)])), "{:?}", b.effects);
     let withdrawn = Effect::Withdraw { ids: vec![LocalId(1)], edit: None };
     assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);

@@ -454,7 +454,7 @@ fn a_room_is_joined_by_name_and_what_is_typed_next_belongs_there() {
     assert!(b.effects.contains(&written), "{:?}", b.effects);
     b.keys("dr");
     describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |_| {});
-    b.msg(Msg::Joined { chat: open, result: Ok(Some(conversation(OPS))) });
+    b.msg(Msg::Joined { chat: open, result: Ok(conversation(OPS)) });
     b.keys("aft");
     assert_eq!((titles(&b), b.text()), (vec!["#ops", "bob"], "draft"));
     // Offline, the next connection joins.

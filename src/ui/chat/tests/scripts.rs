@@ -346,7 +346,8 @@ fn a_text_that_is_too_long_is_sent_as_several_messages() {
     b.keys("enter");
     assert_eq!(b.sent().join("\n"), text + "x");
     assert_eq!((b.text(), b.flash()), ("", ""));
-    b.msg(Msg::Paste("/msg carol ".to_owned() + &"word ".repeat(4_000)));
+    b.keys("/msg_carol_");
+    b.msg(Msg::Paste("word ".repeat(4_000)));
     b.keys("enter enter");
     assert_eq!((b.sent().len(), title(&b)), (2, "carol"));
 }

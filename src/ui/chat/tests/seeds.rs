@@ -101,7 +101,7 @@ fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
         4 => {
             let chat = b.model.open.unwrap_or(crate::ui::chat::model::ChatKey(9));
             let missing = ClientError::Refused(Refusal::NoSuchConversation);
-            let result = if rng.random() { Ok(Some(id)) } else { Err(missing) };
+            let result = if rng.random() { Ok(id) } else { Err(missing) };
             b.msg(Msg::Joined { chat, result });
         }
         5 => b.msg(Msg::Presence(Presence {

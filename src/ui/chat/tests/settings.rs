@@ -112,8 +112,11 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(1)], edit: None }));
     b.keys("/queue_drop_3 enter");
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(3)], edit: None }));
-    b.keys("/queue_edit_9 enter");
-    assert_eq!(b.flash(), "No message 9: the queue has 3");
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], late: 0, edit: None });
+    b.keys("/queue_drop_2 enter");
+    assert_eq!(b.flash(), "Message 2 no longer waits. /queue lists those that do");
+    b.keys("ctrl+u /queue_edit_9 enter");
+    assert_eq!(b.flash(), "No message 9: the list had 3. /queue lists them again");
     // Once it is committed, it says when it was written.
     b.keys("ctrl+u alt+1");
     let (ids, at_ms) = (vec![LocalId(1)], b.model.now_ms);
