@@ -69,8 +69,11 @@ pub(crate) const BACKUP_TIME: Duration = Duration::from_secs(6 * 3600);
 pub(crate) const BACKUP_PIECE: usize = 64 * 1024 * 1024;
 /// User and conversation numbers that a recovery may skip. Bounded, so that numbers never run out.
 pub(crate) const RECOVERY_SKIP: u64 = 1 << 40;
-/// Earlier IDs that a cluster remembers after it was restored from a backup.
-pub(crate) const FORMER_CLUSTERS: usize = 8;
+/// Earlier IDs of a cluster, one for each restore from a backup. Its users keep these IDs, so none
+/// is forgotten. Bounded, because they are in a row that each entry writes.
+pub(crate) const FORMER_CLUSTERS: usize = 64;
+/// Versions up to 0.2.0 cannot read more earlier IDs than this.
+pub(crate) const FORMER_CLUSTERS_OF_OLD_PROGRAMS: usize = 8;
 /// Other clusters that are known, including those that were only discovered.
 pub const LINKS: usize = 64;
 /// Bytes that are kept of the name that another cluster announces.

@@ -76,6 +76,12 @@ pub enum Command {
         /// See [`super::link::Link::features`].
         features: u64,
     },
+    /// Records IDs that another cluster reports to have had. Proposed from
+    /// [`super::state::SAFEGUARDS_FORMAT`] on.
+    AddFormerIds {
+        cluster: ClusterId,
+        former: Vec<ClusterId>,
+    },
     /// Raises the format of the replicated state. Proposed once all members support the format. A
     /// server that does not support it must stop at this command.
     SetFormat(u32),

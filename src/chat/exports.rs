@@ -2,7 +2,7 @@
 //! shared rooms. Each export has a position and a hash over all exports up to it.
 
 use super::changes::Changes;
-use super::ids::{ConversationId, DeviceId, UserId};
+use super::ids::{ConversationId, DeviceId, Group, UserId};
 use super::link::{Export, LinkNumber, Marks, Messages, UnseenRun, chain_hash};
 use super::message::{Body, Run};
 use super::state::State;
@@ -13,6 +13,10 @@ impl State {
     /// them if the sender is local.
     pub(super) fn export_run(&mut self, changes: &mut Changes, run: &Run) {
         let Some(remote) = self.remote_member(run.conversation) else { return };
+        if run.group == Group::MAX {
+            // A notice of this cluster, which the other one never sees.
+            return;
+        }
         self.record_unread_run(run);
         if run.sender == remote {
             return;

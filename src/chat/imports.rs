@@ -10,11 +10,11 @@ use super::link::{
     Export, KNOWS_ROOMS, Link, LinkNumber, Marks, Messages, RoomExport, RoomExportPosition,
     RoomNews, Stop, Trust, UnseenRun, chain_hash,
 };
-use super::message::Run;
+use super::message::{Body, Run};
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::sends::fits;
-use super::state::{ADMIN_FORMAT, Device, ROOMS_FORMAT, State};
+use super::state::{ADMIN_FORMAT, Device, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{self, Sent, User};
 use crate::limits;
 
@@ -23,6 +23,12 @@ pub(super) const LAST_NUMBER: u64 = 1 << 62;
 
 /// The export breaks a rule.
 pub(super) struct Rejected;
+
+impl From<Rejected> for Refusal {
+    fn from(_: Rejected) -> Self {
+        Self::Protocol
+    }
+}
 
 impl State {
     /// Adds a user of another cluster, with the ID and name that it reported.
@@ -62,7 +68,10 @@ impl State {
         for item in &import.items {
             let taken = match item {
                 Export::Messages(messages) | Export::Deleted { messages, .. } => {
-                    self.import_messages(changes, number, at_ms, messages)
+                    self.import_messages(changes, number, at_ms, messages).map_err(|refusal| {
+                        self.turn_down(changes, number, messages, refusal);
+                        Rejected
+                    })
                 }
                 Export::Marks(marks) => self.import_marks(changes, number, marks),
                 Export::Room(room) | Export::DeletedInRoom { room, .. } => {
@@ -84,17 +93,33 @@ impl State {
         number: LinkNumber,
         at_ms: u64,
         m: &Messages,
-    ) -> Result<(), Rejected> {
+    ) -> Result<(), Refusal> {
         let link = self.links.get(&number).ok_or(Rejected)?;
         let last = m.first_number.checked_add(m.bodies.len() as u64).ok_or(Rejected)?;
         let here = self.is_local(m.to) && self.users.contains_key(&m.to);
         let sound = m.first_number > 0
             && last <= LAST_NUMBER
-            && link.is(m.origin)
             && (1..=limits::EXPORT_MESSAGES).contains(&m.bodies.len())
             && m.bodies.iter().all(fits);
-        if !link.owns(m.sender) || self.is_local(m.sender) || !here || !sound {
-            return Err(Rejected);
+        if !sound {
+            return Err(Refusal::Protocol);
+        }
+        if !link.is(m.origin) || !self.link_owns_user(number, m.sender) {
+            return Err(Refusal::NotLinked);
+        }
+        if !here {
+            return Err(Refusal::NoSuchUser);
+        }
+        if self.meta.format >= SAFEGUARDS_FORMAT {
+            let sent = self.sent(m.device, 0).filter(|_| self.owner(m.device) == Some(m.sender));
+            if sent.is_some_and(|sent| sent.last_number >= last - 1) {
+                // A repeat must not bring back its sender's old name or deleted account.
+                return Ok(());
+            }
+            // Deletions still apply to what a deleted user has received.
+            if !self.exists(m.to) && !m.bodies.iter().any(Body::is_change) {
+                return Err(Refusal::NoSuchUser);
+            }
         }
         self.add_user(changes, number, at_ms, m.sender, &m.name)?;
         let known = self.add_device_of(changes, number, at_ms, m.sender, m.device)?;
@@ -139,10 +164,15 @@ impl State {
         m: &Marks,
     ) -> Result<(), Rejected> {
         let link = self.links.get(&number).ok_or(Rejected)?;
-        if !link.owns(m.reader) || self.is_local(m.reader) || !self.is_local(m.writer) {
+        if !link.owns(m.reader) || self.is_local(m.reader) {
             return Err(Rejected);
         }
-        let conversation = self.direct(m.reader, m.writer).ok_or(Rejected)?;
+        let conversation = self.direct(m.reader, m.writer).filter(|_| self.is_local(m.writer));
+        let Some(conversation) = conversation else {
+            self.report_if_missing(changes, number, m.writer);
+            // A restore may have lost the conversation, and then no marker is missed.
+            return if self.meta.format >= SAFEGUARDS_FORMAT { Ok(()) } else { Err(Rejected) };
+        };
         let room = self.conversations.get(&conversation).ok_or(Rejected)?;
         let seq_of = |place: Option<(DeviceId, u64)>| {
             let (device, number) = place?;
@@ -184,6 +214,7 @@ impl State {
                 self.copy_run(changes, number, at_ms, id, run)
             }
             RoomNews::Role { user, role, answers } => {
+                self.report_if_missing(changes, number, *user);
                 self.copy_role(changes, (number, room), *user, *role, *answers)
             }
             RoomNews::Refused { device, first_number, count, refusal } => {
@@ -199,6 +230,7 @@ impl State {
                 result
             }
             RoomNews::Renamed { user, name } => self.import_user(changes, number, *user, name),
+            RoomNews::TurnedDown(messages) => self.notify_sender(changes, number, messages),
             RoomNews::Moved { user, name, joins, change } => {
                 if !self.link_owns_user(number, *user) {
                     return Err(Rejected);
@@ -216,7 +248,8 @@ impl State {
     }
 
     /// Adds a user of another cluster, if new. Names must be valid and unique there. From
-    /// [`ADMIN_FORMAT`] on they may change.
+    /// [`ADMIN_FORMAT`] on they may change. From [`SAFEGUARDS_FORMAT`] on, a deleted user may come
+    /// back, because a restore or a recovery of their cluster undoes deletions.
     pub(super) fn add_user(
         &mut self,
         changes: &mut Changes,
@@ -226,8 +259,9 @@ impl State {
         name: &str,
     ) -> Result<(), Rejected> {
         let name = UserName::exact(name).map_err(|_| Rejected)?;
+        let stays_deleted = !self.exists(id) && self.meta.format < SAFEGUARDS_FORMAT;
         let since_ms = match self.users.get(&id) {
-            Some(known) if known.name == name || !self.exists(id) => return Ok(()),
+            Some(known) if known.name == name || stays_deleted => return Ok(()),
             known => known.map(|known| known.registered_at_ms),
         };
         let is_rename =

@@ -20,6 +20,8 @@ pub(crate) const KNOWS_ROOMS: u64 = 1;
 pub(crate) const KNOWS_EDITS: u64 = 4;
 /// Feature bit: the cluster supports renamed and deleted users.
 pub(crate) const KNOWS_RENAMES: u64 = 16;
+/// Feature bit: the cluster supports [`RoomNews::TurnedDown`].
+pub(crate) const KNOWS_TURNED_DOWN: u64 = 32;
 
 /// Another cluster, and the progress of the exchange with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +29,7 @@ pub struct Link {
     pub number: LinkNumber,
     /// All zero if the number is free.
     pub cluster: ClusterId,
-    /// IDs that it had before it was restored from a backup, oldest first; at most
+    /// IDs that it had before it was restored from a backup; at most
     /// [`crate::limits::FORMER_CLUSTERS`]. Users registered under these IDs keep them.
     pub former: Vec<ClusterId>,
     /// The name that the cluster gives itself.
@@ -45,11 +47,16 @@ pub struct Link {
     pub exported: Exported,
     /// Number of its exports that broke a rule.
     pub turned_down: u64,
+    /// Number of local users' messages that it has turned down.
+    pub refused: u64,
+    /// Log time at which either cluster last turned down a direct message of the other, in
+    /// milliseconds of UNIX time; 0 if neither did.
+    pub undelivered_ms: u64,
     /// Users, devices and conversations created here by its exports; at most
     /// [`crate::limits::LINK_ROWS`].
     pub rows: u64,
     /// The feature bits that the cluster last reported: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
-    /// [`KNOWS_RENAMES`].
+    /// [`KNOWS_RENAMES`], [`KNOWS_TURNED_DOWN`].
     pub features: u64,
     /// The last imported [`Export::Room`].
     pub room_news: RoomExportPosition,
@@ -136,6 +143,7 @@ impl Export {
             Self::Messages(messages) => for_changes(&messages.bodies),
             Self::Marks(_) => 0,
             Self::Room(RoomExport { news: RoomNews::Renamed { .. }, .. }) => KNOWS_RENAMES,
+            Self::Room(RoomExport { news: RoomNews::TurnedDown(_), .. }) => KNOWS_TURNED_DOWN,
             Self::Room(room) => KNOWS_ROOMS | room.run().map_or(0, |run| for_changes(&run.bodies)),
             Self::Deleted { .. } => KNOWS_EDITS,
             Self::DeletedInRoom { .. } => KNOWS_ROOMS | KNOWS_EDITS,
@@ -221,6 +229,19 @@ pub enum RoomNews {
         /// Empty if the user was deleted.
         name: String,
     },
+    /// Direct messages were not imported. Concerns no room.
+    TurnedDown(TurnedDown),
+}
+
+/// Identifies [`Messages`] that their recipient's cluster has turned down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TurnedDown {
+    pub to: UserId,
+    pub origin: ClusterId,
+    pub device: DeviceId,
+    pub first_number: u64,
+    pub count: u64,
+    pub refusal: Refusal,
 }
 
 /// The settings of a room, as another cluster needs them.
@@ -301,6 +322,11 @@ impl Link {
     #[must_use]
     pub fn is(&self, cluster: ClusterId) -> bool {
         self.cluster == cluster || self.former.contains(&cluster)
+    }
+
+    /// The cluster's present ID, then its former ones.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = ClusterId> {
+        std::iter::once(self.cluster).chain(self.former.iter().copied())
     }
 
     /// True for a user that this cluster registered.
@@ -440,6 +466,15 @@ impl Hasher {
                 self.bytes(&[7]);
                 self.user(*user);
                 self.text(name.as_bytes());
+            }
+            RoomNews::TurnedDown(messages) => {
+                self.bytes(&[8]);
+                self.user(messages.to);
+                self.bytes(&messages.origin.0);
+                self.bytes(&messages.device.0);
+                self.number(messages.first_number);
+                self.number(messages.count);
+                self.number(u64::from(messages.refusal.code()));
             }
             RoomNews::Moved { user, name, joins, change } => {
                 self.bytes(&[6]);

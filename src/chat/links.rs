@@ -7,7 +7,7 @@ use super::event::Event;
 use super::ids::{ClusterId, UserId};
 use super::link::{Imported, Link, LinkNumber, Stop, Trust};
 use super::name::{EVERYBODY, UserName};
-use super::state::{ROOMS_FORMAT, State};
+use super::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
 use crate::limits;
 
 impl State {
@@ -86,7 +86,11 @@ impl State {
         changes.link(from);
         let Some(link) = self.links.get_mut(&to) else { return };
         link.former.push(link.cluster);
-        let many = link.former.len().saturating_sub(limits::FORMER_CLUSTERS);
+        let most = match self.meta.format {
+            SAFEGUARDS_FORMAT.. => limits::FORMER_CLUSTERS,
+            _ => limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS,
+        };
+        let many = link.former.len().saturating_sub(most);
         link.former.drain(..many);
         link.cluster = new.cluster;
         link.name = new.name;
@@ -95,6 +99,64 @@ impl State {
         link.features = new.features;
         link.imported = Imported::default();
         changes.link(to);
+    }
+
+    /// Those of the former IDs that a trusted cluster reports which its row lacks and may get. It
+    /// never gets an ID of this cluster, or of another known one.
+    #[must_use]
+    pub(crate) fn new_former_ids(
+        &self,
+        cluster: ClusterId,
+        reported: &[ClusterId],
+    ) -> Vec<ClusterId> {
+        let link = self.link(cluster).filter(|link| link.cluster == cluster && link.is_open());
+        let Some(link) = link.filter(|_| self.meta.format >= SAFEGUARDS_FORMAT) else {
+            return Vec::new();
+        };
+        // The cluster itself may have been discovered under an earlier ID.
+        let is_itself = |known: &Link| known.trust == Trust::Seen && known.key == link.key;
+        let mut new = Vec::new();
+        for id in reported.iter().take(limits::FORMER_CLUSTERS) {
+            let is_free = !self.is_own_cluster(*id) && self.link(*id).is_none_or(is_itself);
+            if is_free && !new.contains(id) {
+                new.push(*id);
+            }
+        }
+        new.truncate(limits::FORMER_CLUSTERS.saturating_sub(link.former.len()));
+        new
+    }
+
+    /// Records IDs that a cluster had before it was trusted here, or between two trusts. If exports
+    /// were turned down, possibly for lack of these IDs, all are imported again.
+    pub(super) fn add_former_ids(
+        &mut self,
+        changes: &mut Changes,
+        cluster: ClusterId,
+        reported: &[ClusterId],
+    ) {
+        let new = self.new_former_ids(cluster, reported);
+        for id in &new {
+            if let Some(heard_ms) = self.link(*id).map(|discovered| discovered.heard_ms) {
+                self.forget(changes, *id, heard_ms);
+            }
+        }
+        let Some(link) = self.link_mut(cluster).filter(|_| !new.is_empty()) else { return };
+        link.former.extend(new);
+        if link.turned_down > 0 {
+            link.turned_down = 0;
+            link.imported =
+                Imported { generation: link.imported.generation, ..Imported::default() };
+        }
+        let number = link.number;
+        changes.link(number);
+    }
+
+    /// The discovered cluster that seems to be this one, restored from a backup: it has the same
+    /// key, and has answered since this one last did.
+    #[must_use]
+    pub(crate) fn restored_as(&self, link: &Link) -> Option<&Link> {
+        let same_key = self.links().filter(|new| new.trust == Trust::Seen && new.key == link.key);
+        same_key.filter(|new| new.heard_ms > link.heard_ms).max_by_key(|new| new.heard_ms)
     }
 
     /// Records the feature bits that another cluster reports. Bits are never cleared, because a
@@ -222,8 +284,7 @@ impl State {
             return self.names.get(name).copied();
         };
         let link = self.link_by_alias(cluster)?;
-        let ids = std::iter::once(&link.cluster).chain(&link.former);
-        ids.filter_map(|id| self.remote_names.get(&(*id, name.clone()))).next().copied()
+        link.ids().find_map(|id| self.remote_names.get(&(id, name.clone()))).copied()
     }
 
     fn link_mut(&mut self, cluster: ClusterId) -> Option<&mut Link> {

@@ -39,6 +39,7 @@ mod room_copies;
 mod room_posts;
 mod sends;
 mod shared_rooms;
+mod undelivered;
 mod users;
 
 #[cfg(test)]

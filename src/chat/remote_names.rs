@@ -5,7 +5,7 @@ use super::ids::{ConversationId, UserId};
 use super::imports::Rejected;
 use super::link::{KNOWS_RENAMES, LinkNumber, RoomNews, Trust};
 use super::name::UserName;
-use super::state::{ADMIN_FORMAT, State};
+use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{User, UserStatus};
 
 impl State {
@@ -47,10 +47,16 @@ impl State {
     }
 
     /// Writes the row of a user of another cluster, and removes the name from any user who still
-    /// has it. Such a conflict arises when the answer to a lookup overtakes the exports.
+    /// has it. Such a conflict arises when the answer to a lookup overtakes the exports, and
+    /// when a restored cluster gives the name of a user whom it has lost to a new one.
     pub(super) fn name_remote_user(&mut self, changes: &mut Changes, user: User) {
-        let holder = self.remote_names.get(&(user.id.cluster, user.name.clone()));
-        if let Some(holder) = holder.and_then(|id| self.user(*id)).cloned() {
+        let ids = match self.link_of(user.id) {
+            Some(link) if self.meta.format >= SAFEGUARDS_FORMAT => link.ids().collect(),
+            _ => vec![user.id.cluster],
+        };
+        for cluster in ids {
+            let holder = self.remote_names.get(&(cluster, user.name.clone()));
+            let Some(holder) = holder.and_then(|id| self.user(*id)).cloned() else { continue };
             self.put_user(changes, holder.without_name(UserStatus::Renamed));
         }
         self.refresh_member_lists(changes, user.id);

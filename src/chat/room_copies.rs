@@ -17,7 +17,7 @@ use super::refusal::Refusal;
 use super::room_changes::{Author, check_topic};
 use super::rooms::RoomState;
 use super::sends::fits;
-use super::state::{ADMIN_FORMAT, State};
+use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
 use crate::limits;
 
@@ -400,6 +400,10 @@ impl State {
         if sent.is_some_and(|sent| sent.refuse_unplaced(id, (first_number, count), refusal)) {
             changes.sent.insert((device, 0));
             changes.events.push(Event::Unplaced { device, first_number, count, refusal });
+            let is_counted = self.meta.format >= SAFEGUARDS_FORMAT;
+            if let Some(link) = self.links.get_mut(&number).filter(|_| is_counted) {
+                link.refused = link.refused.saturating_add(count);
+            }
         }
         Ok(())
     }

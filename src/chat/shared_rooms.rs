@@ -15,7 +15,7 @@ use super::refusal::Refusal;
 use super::room_changes::Author;
 use super::rooms::RoomState;
 use super::sends::fits;
-use super::state::State;
+use super::state::{SAFEGUARDS_FORMAT, State};
 use super::write::{RoomMember, RoomRole, Sent};
 use crate::limits;
 
@@ -113,14 +113,13 @@ impl State {
         room: &'a RoomState,
         number: LinkNumber,
     ) -> impl Iterator<Item = &'a RoomMember> {
-        let link = self.links.get(&number).into_iter();
-        let ids = link.flat_map(|link| std::iter::once(&link.cluster).chain(&link.former));
+        let ids = self.links.get(&number).into_iter().flat_map(Link::ids);
         let members = ids.flat_map(move |cluster| {
             // The members are sorted by cluster.
-            let first = UserId { cluster: *cluster, number: 0 };
+            let first = UserId { cluster, number: 0 };
             let begin = room.members().partition_point(|member| member.user < first);
             let members = room.members().iter().skip(begin);
-            members.take_while(move |member| member.user.cluster == *cluster)
+            members.take_while(move |member| member.user.cluster == cluster)
         });
         members.filter(|member| member.role > RoomRole::None)
     }
@@ -278,6 +277,7 @@ impl State {
             self.export_end(changes, id, number);
             return Ok(());
         }
+        self.repeat_lost_join(changes, (number, id), received);
         let resolved = self.may_post(received.sender, id).map(|()| id);
         let check = |(number, body): (u64, &Body)| {
             let from = Origin { user: received.sender, device: received.device, number };
@@ -294,6 +294,23 @@ impl State {
             }
         }
         Ok(())
+    }
+
+    /// Lets a writer join whose join was turned down while the former IDs of their cluster were
+    /// unknown here. Their cluster takes them for a member.
+    fn repeat_lost_join(
+        &mut self,
+        changes: &mut Changes,
+        (number, id): (LinkNumber, ConversationId),
+        written: &Run,
+    ) {
+        let user = written.sender;
+        let is_former = self.links.get(&number).is_some_and(|link| link.cluster != user.cluster);
+        let is_unknown = self.rooms.get(&id).is_some_and(|room| room.member(user).is_none());
+        if self.meta.format >= SAFEGUARDS_FORMAT && is_former && is_unknown {
+            // The other cluster ignores the answer to a change that it does not know.
+            self.move_member(changes, (number, id), user, true, ChangeId(written.device.0));
+        }
     }
 
     fn place_written(
@@ -369,7 +386,6 @@ impl State {
 
 /// Whether everybody in another cluster may join.
 fn is_open(room: &RoomState, link: &Link) -> bool {
-    let ids = std::iter::once(&link.cluster).chain(&link.former);
-    let mut everybody = ids.map(|cluster| UserId { cluster: *cluster, number: 0 });
+    let mut everybody = link.ids().map(|cluster| UserId { cluster, number: 0 });
     everybody.any(|user| room.role(user) == RoomRole::Invited)
 }

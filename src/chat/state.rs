@@ -135,6 +135,9 @@ impl State {
                 Command::SetLinkFeatures { cluster, features } => {
                     self.set_link_features(&mut changes, *cluster, *features);
                 }
+                Command::AddFormerIds { cluster, former } => {
+                    self.add_former_ids(&mut changes, *cluster, former);
+                }
                 Command::Recover { generation, skip } => self.recover(at_ms, *generation, *skip),
             }
         }

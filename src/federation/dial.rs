@@ -70,21 +70,29 @@ pub async fn dial(
     key: Fingerprint,
     cluster: Option<ClusterId>,
 ) -> Result<LinkConnection, LinkConnectionError> {
-    let connected = async {
-        let (me, keys) = local.identity().zip(local.keys()).ok_or(LinkConnectionError::NotReady)?;
-        let mut connection = identify(address, key, cluster).await?;
-        let signed =
-            link::signed(connection.welcome.cluster, &connection.welcome.challenge, me.cluster);
-        let signature = Bytes::copy_from_slice(&keys.hint.sign(&signed));
-        let LocalIdentity { cluster, name, generation, node_id, features } = me;
-        let versions = (link::VERSION, link::VERSION);
-        let hello = LinkHello { versions, features, cluster, name, generation, node_id, signature };
-        match connection.ask(&LinkAsk::Hello(hello), limits::LINK_CONNECT).await? {
-            LinkAnswer::Hello { features, .. } => Ok(LinkConnection { features, ..connection }),
-            other => Err(unexpected_answer(&other)),
-        }
-    };
+    let connected = async { authenticate(local, identify(address, key, cluster).await?).await };
     timeout(limits::LINK_CONNECT, connected).await.map_err(|_| LinkConnectionError::Timeout)?
+}
+
+/// Authenticates this cluster on a connection from [`identify`].
+///
+/// # Errors
+/// See [`LinkConnectionError`].
+pub(super) async fn authenticate(
+    local: &dyn LocalCluster,
+    mut connection: LinkConnection,
+) -> Result<LinkConnection, LinkConnectionError> {
+    let (me, keys) = local.identity().zip(local.keys()).ok_or(LinkConnectionError::NotReady)?;
+    let welcome = &connection.welcome;
+    let signed = link::signed(welcome.cluster, &welcome.challenge, me.cluster);
+    let signature = Bytes::copy_from_slice(&keys.hint.sign(&signed));
+    let LocalIdentity { cluster, name, generation, node_id, features } = me;
+    let versions = (link::VERSION, link::VERSION);
+    let hello = LinkHello { versions, features, cluster, name, generation, node_id, signature };
+    match connection.ask(&LinkAsk::Hello(hello), limits::LINK_CONNECT).await? {
+        LinkAnswer::Hello { features, .. } => Ok(LinkConnection { features, ..connection }),
+        other => Err(unexpected_answer(&other)),
+    }
 }
 
 /// Connects to a server of another cluster and verifies that its authority has `key`, without
@@ -114,7 +122,7 @@ pub(crate) async fn probe_address(
     conn.writer.push(&encode_client(&ClientMsg::Hello(Hello {
         min: crate::wire::VERSION,
         max: crate::wire::VERSION,
-        features: 0,
+        features: link::ALL_FORMER_IDS,
         purpose: Purpose::Link,
         device: None,
         placed: true,

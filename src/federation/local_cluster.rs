@@ -35,6 +35,11 @@ pub trait LocalCluster: Send + Sync + 'static {
     /// Another cluster, by its current ID.
     fn link(&self, cluster: ClusterId) -> Option<Link>;
 
+    /// Those of the former IDs that another cluster reports which its row lacks and may get.
+    fn new_former_ids(&self, _cluster: ClusterId, _reported: &[ClusterId]) -> Vec<ClusterId> {
+        Vec::new()
+    }
+
     /// The user of this cluster with this name.
     fn user(&self, name: &UserName) -> Option<(UserId, UserName)>;
 

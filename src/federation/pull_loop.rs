@@ -6,6 +6,7 @@ use super::link_statuses::{ConnectionState, LinkStatuses};
 use super::local_cluster::LocalCluster;
 use super::pull_protocol::{self, PullStep};
 use super::{presence, serve};
+use crate::chat::command::Command;
 use crate::chat::ids::ClusterId;
 use crate::chat::link::Link;
 use crate::limits;
@@ -45,8 +46,8 @@ fn trusted(local: &dyn LocalCluster, cluster: ClusterId) -> Option<Link> {
     local.link(cluster).filter(Link::is_trusted)
 }
 
-/// Runs one connection until it ends. `Ok` if the other cluster is no longer trusted, or if this
-/// cluster's features have changed and need a new hello.
+/// Runs one connection until it ends. `Ok` if the other cluster is no longer trusted, or if its
+/// IDs or this cluster's features have changed and need a new hello.
 async fn session(
     local: &dyn LocalCluster,
     statuses: &LinkStatuses,
@@ -55,13 +56,23 @@ async fn session(
 ) -> Result<(), LinkConnectionError> {
     let own_features = || local.identity().map_or(0, |own| own.features);
     let announced = own_features();
-    let mut connection = dial::connect(local, link).await?;
+    let connection = dial::identify(&link.address, link.key.into(), Some(link.cluster)).await?;
+    // Needs no trust from the other side, so its IDs are known by the time it trusts this cluster.
+    let changes = identity_changes(local, link, &connection);
+    if !changes.is_empty() {
+        commit(local, link, &changes).await;
+        return Ok(());
+    }
+    let mut connection = dial::authenticate(local, connection).await?;
     statuses.note(link.number, |now| {
         now.connection = ConnectionState::Up;
         now.round_trip = Some(connection.round_trip);
     });
     let mut next_presence = Some(Instant::now());
     while let Some(link) = trusted(local, link.cluster).filter(|_| announced == own_features()) {
+        if !identity_changes(local, &link, &connection).is_empty() {
+            break;
+        }
         serve::record_features(local, &link, connection.features);
         let answer = pull(&mut connection, &link).await?;
         if let LinkAnswer::Exports(exports) = &answer {
@@ -75,13 +86,7 @@ async fn session(
         }
         match pull_protocol::on_answer(&link, answer) {
             PullStep::Ask => {}
-            PullStep::Propose(command) => {
-                if local.propose(&command) {
-                    settled(local, &link).await;
-                } else {
-                    sleep(limits::LINK_RETRY).await;
-                }
-            }
+            PullStep::Propose(command) => commit(local, &link, &[*command]).await,
             PullStep::Wait(wait, why) => {
                 statuses.note(link.number, |now| now.connection = ConnectionState::Down(why));
                 sleep(wait).await;
@@ -94,6 +99,16 @@ async fn session(
     Ok(())
 }
 
+fn identity_changes(
+    local: &dyn LocalCluster,
+    link: &Link,
+    connection: &LinkConnection,
+) -> Vec<Command> {
+    let welcome = &connection.welcome;
+    let new_former = local.new_former_ids(link.cluster, &welcome.former);
+    pull_protocol::before_pull(link, welcome.cluster, &welcome.cluster_name, new_former)
+}
+
 async fn pull(
     connection: &mut LinkConnection,
     link: &Link,
@@ -101,8 +116,12 @@ async fn pull(
     connection.ask(&pull_protocol::ask(link), limits::LINK_WAIT + limits::LINK_ANSWER).await
 }
 
-/// Waits until the proposal is applied. If the proposal is lost, the exports are pulled again.
-async fn settled(local: &dyn LocalCluster, asked: &Link) {
+/// Proposes commands and waits until they are applied. If they are lost, the caller finds the link
+/// unchanged and repeats its step.
+async fn commit(local: &dyn LocalCluster, asked: &Link, commands: &[Command]) {
+    if !commands.iter().all(|command| local.propose(command)) {
+        return sleep(limits::LINK_RETRY).await;
+    }
     let mut changed = local.changed();
     let shows = async {
         while !pull_protocol::is_settled(asked, local.link(asked.cluster).as_ref()) {

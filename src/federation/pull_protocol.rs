@@ -1,7 +1,9 @@
 //! The leader's side of a pull from another cluster, without I/O: it requests exports after the
 //! last imported position, proposes those that follow it, and reports protocol errors.
 
+use super::announcement::announcement;
 use crate::chat::command::{Command, Import};
+use crate::chat::ids::ClusterId;
 use crate::chat::link::{Link, Stop};
 use crate::limits;
 use crate::wire::link::{LinkAnswer, LinkAsk, LinkReason, Pull};
@@ -18,6 +20,29 @@ pub(crate) enum PullStep {
     Wait(Duration, String),
     /// The answer broke the protocol: close the connection, and try again after a while.
     Protocol(String),
+}
+
+/// The commands to apply before anything is pulled, if the link does not know all IDs of the
+/// cluster that has answered: its users' messages would be turned down. `id` and `name` are that
+/// cluster's, and `new_former` those of its former IDs that the link may get.
+#[must_use]
+pub(crate) fn before_pull(
+    link: &Link,
+    id: ClusterId,
+    name: &str,
+    new_former: Vec<ClusterId>,
+) -> Vec<Command> {
+    let cluster = link.cluster;
+    if id != cluster {
+        // It was restored from a backup, and an administrator must trust it again.
+        let restored = announcement(id, name, link.key.into(), &link.address);
+        let stop = Command::StopLink { cluster, why: Stop::RolledBack };
+        return restored.map(Command::ObserveCluster).into_iter().chain([stop]).collect();
+    }
+    if new_former.is_empty() {
+        return Vec::new();
+    }
+    vec![Command::AddFormerIds { cluster, former: new_former }]
 }
 
 /// The next request, from the link's committed import position.
@@ -81,13 +106,13 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
 pub(crate) fn is_settled(asked: &Link, now: Option<&Link>) -> bool {
     now.is_none_or(|now| {
         (now.cluster, now.trust, now.imported) != (asked.cluster, asked.trust, asked.imported)
+            || now.former != asked.former
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::ids::ClusterId;
     use crate::chat::link::{Imported, Trust};
     use crate::chat::scripts::seeds;
     use crate::wire::link::{Exports, LinkRefused};

@@ -171,6 +171,52 @@ fn a_cut_or_black_holed_link_reconnects() {
     assert_eq!(texts(&tail.end(), "alice@west"), want);
 }
 
+fn back_up(cluster: &Cluster, name: &str) -> String {
+    let backup = cluster.home().join(name).display().to_string();
+    cluster.done(&["backup", "create", "--out", &backup]);
+    backup
+}
+
+/// The only server of a cluster loses its disk, and starts again from a backup.
+fn restore(cluster: &mut Cluster, backup: &str) {
+    cluster.kill(1);
+    std::fs::remove_dir_all(&cluster.node(1).data).unwrap();
+    let data = cluster.node(1).data.display().to_string();
+    let conf = cluster.conf().display().to_string();
+    let restore = ["backup", "restore", backup, "--data", &data, "--node", "1", "--nodes", &conf];
+    cluster.done(&[&restore[..], &["--successor"]].concat());
+    cluster.up(1);
+    cluster.leader();
+}
+
+/// More restores than a welcome for older programs has IDs.
+#[test]
+fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
+    let mut west = Cluster::setup().named("west").start(1);
+    let east = Cluster::setup().named("east").start(1);
+    west.leader();
+    east.leader();
+    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    alice.register();
+    bob.register();
+    for round in 0..9 {
+        let backup = back_up(&west, &format!("{round}.backup"));
+        restore(&mut west, &backup);
+        if round == 4 {
+            // A client finds its cluster by one of the last eight IDs.
+            alice.send("alice", &["still here"]);
+        }
+    }
+    trust(&west, &east);
+    trust(&east, &west);
+    let (hears_a, hears_b) = (alice.tail(), bob.tail());
+    alice.send("bob@east", &["there"]);
+    bob.send("alice@west", &["back"]);
+    for (tail, from, text) in [(hears_b, "alice@west", "there"), (hears_a, "bob@east", "back")] {
+        wait_until(SOON, "it arrives", || (texts(&tail.said(), from) == [text]).then_some(()));
+    }
+}
+
 /// `west` loses all servers, and is restored from a backup without the last messages. Its users
 /// keep their identity, and `east` accepts nothing twice. Message numbers that devices of `west`
 /// use again belong to new messages.
@@ -188,24 +234,18 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
     let tail = bob.tail();
     alice.send("bob@east", &["one", "two"]);
     tail.wait_for(2, SOON);
-    let backup = west.home().join("west.backup").display().to_string();
-    west.done(&["backup", "create", "--out", &backup]);
+    let backup = back_up(&west, "west.backup");
     alice.send("bob@east", &["three", "four"]);
     tail.wait_for(4, SOON);
     bob.send("alice@west", &["before the fire"]);
 
-    west.kill(1);
-    std::fs::remove_dir_all(&west.node(1).data).unwrap();
-    let data = west.node(1).data.display().to_string();
-    let conf = west.conf().display().to_string();
-    let restore = ["backup", "restore", &backup, "--data", &data, "--node", "1", "--nodes", &conf];
-    west.done(&[&restore[..], &["--successor"]].concat());
-    west.up(1);
-    west.leader();
+    restore(&mut west, &backup);
     wait_until(SOON, "the east sees that the west has gone back", || {
         (east.link("west")?["state"] == "stopped").then_some(())
     });
-    trust(&east, &west);
+    let why = east.fails(5, &["link", "resume", "west"]);
+    assert!(why.contains("restored"), "{why}");
+    east.done(&["link", "trust", "west", "--fingerprint", &west.fingerprint()]);
     // West receives again what it had lost of east's messages.
     let hears_a = alice.tail();
     wait_until(SOON, "what bob wrote is told again", || {

@@ -11,7 +11,7 @@ use crate::chat::link::{
 };
 use crate::chat::message::{Body, Run};
 use crate::chat::refusal::Refusal;
-use crate::chat::state::{ROOMS_FORMAT, State};
+use crate::chat::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
 use crate::chat::write::RoomRole;
 use bytes::Bytes;
 use rand::Rng;
@@ -115,7 +115,10 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> Command {
             let user = UserId { cluster: other(rng).0, number };
             Command::AddRemoteUser(AddRemoteUser { cluster, user, name: name_of(rng, number) })
         }
-        14..16 => Command::SetLinkFeatures { cluster, features: rng.random_range(0..32) },
+        14..16 => Command::SetLinkFeatures { cluster, features: rng.random_range(0..64) },
+        16 if state.meta().format >= SAFEGUARDS_FORMAT => {
+            Command::AddFormerIds { cluster, former: vec![other(rng).0, state.meta().cluster] }
+        }
         _ => Command::Import(import(rng, state)),
     }
 }

@@ -150,6 +150,7 @@ fn row(command: &Command) -> Row {
         | Command::Rewind { .. }
         | Command::AddRemoteUser(_)
         | Command::SetLinkFeatures { .. }
+        | Command::AddFormerIds { .. }
         | Command::Import(_) => Row::Import,
     }
 }

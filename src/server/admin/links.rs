@@ -11,16 +11,19 @@ use crate::chat::link::{Link, Trust};
 use crate::chat::state::State as Chat;
 use crate::client::security::Security;
 use crate::federation::announcement::{announcement, is_address};
-use crate::federation::dial::probe_address;
+use crate::federation::dial::{identify, probe_address};
 use crate::limits;
+use crate::server::backup::succession::is_copy;
 use crate::server::context::ServerContext;
 use crate::tls::Fingerprint;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use futures::future::join_all;
 use serde::Deserialize;
 use serde_json::json;
+use std::collections::BTreeSet;
 
 /// The JSON body of a command.
 #[derive(Debug, Deserialize)]
@@ -81,9 +84,9 @@ async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, Ad
     let given = wanted.fingerprint.as_ref().map(|text| text.parse::<Fingerprint>());
     let given = given.transpose().map_err(AdminError::malformed)?;
     let by_address = is_address(&wanted.who) && wanted.who.parse::<Fingerprint>().is_err();
-    let observed = match by_address {
-        true => cluster_at(ctx, &wanted.who).await?,
-        false => known_cluster(ctx, &wanted.who)?,
+    let (observed, heard) = match by_address {
+        true => (cluster_at(ctx, &wanted.who).await?, true),
+        false => known_cluster(ctx, &wanted.who).await?,
     };
     let key = Fingerprint::from(observed.key);
     let confirmed = given.or_else(|| wanted.who.parse().ok());
@@ -102,7 +105,18 @@ async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, Ad
         }
     }
     let alias = ctx.setup.state.read(|r| alias(&r.state, &observed, wanted.name.as_deref()))?;
-    Ok(commit(ctx, observed, by_address, alias).await)
+    if !heard && ctx.setup.state.read(|r| is_trusted_as(&r.state, &observed, &alias)) {
+        return Err(AdminError::unavailable(format!(
+            "nothing was changed: {shown} is trusted already, and does not answer. If it has \
+             moved or was restored, give HOST:PORT of one of its running servers"
+        )));
+    }
+    Ok(commit(ctx, observed, heard, alias).await)
+}
+
+fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
+    let link = chat.link_by_alias(alias).filter(|link| link.is_open());
+    link.is_some_and(|link| link.cluster == observed.cluster && link.key == observed.key)
 }
 
 /// Commits the trust to the log. With `heard`, also commits the cluster's row, which was just read
@@ -117,17 +131,14 @@ async fn commit(
     let mut commands = Vec::new();
     if heard {
         commands = ctx.setup.state.read(|r| make_room(&r.state, &observed));
-        commands.push(Command::ObserveCluster(observed));
+        commands.push(Command::ObserveCluster(observed.clone()));
     }
     commands.push(Command::Trust(TrustCluster { cluster, key, alias: alias.clone() }));
     let is_stopped = |link: &Link| matches!(link.trust, Trust::Stopped(_));
     let stopped = ctx.setup.state.read(|r| r.state.link(cluster).is_some_and(is_stopped));
     let then = if stopped { "; the link is stopped: see `rustchat link resume`" } else { "" };
     let text = format!("{alias} ({cluster}) is trusted: users there are NAME@{alias}{then}");
-    let is_applied = |chat: &Chat| {
-        let link = chat.link(cluster).filter(|link| link.cluster == cluster)?;
-        (link.is_open() && link.alias == alias && link.key == key).then_some(Ok(()))
-    };
+    let is_applied = |chat: &Chat| is_trusted_as(chat, &observed, &alias).then_some(Ok(()));
     propose(ctx, &commands, is_applied, &text).await
 }
 
@@ -160,6 +171,16 @@ async fn cluster_at(ctx: &ServerContext, address: &str) -> Result<ObserveCluster
         _ if is_own(&r.state, cluster) => {
             Err(AdminError::refused(format!("{address} is a server of this cluster itself")))
         }
+        _ if is_copy(cluster) => Err(AdminError::refused(format!(
+            "{address} is a copy for inspection, which has no links: to replace the original, \
+             restore it with --successor"
+        ))),
+        Some(link) if link.cluster != cluster => Err(AdminError::refused(format!(
+            "{address} has the ID {cluster}, which {} had before it was restored as {}: stop that \
+             server, or restore a backup of it with --successor",
+            display_name(link),
+            link.cluster
+        ))),
         Some(link) if link.key != observed.key && link.trust != Trust::Seen => {
             let (known, key) = (Fingerprint::from(link.key), Fingerprint::from(observed.key));
             Err(AdminError::forbidden(format!(
@@ -180,11 +201,69 @@ fn display_name(link: &Link) -> &str {
     if link.alias.is_empty() { &link.name } else { &link.alias }
 }
 
-/// The known cluster that `who` identifies.
-fn known_cluster(ctx: &ServerContext, who: &str) -> Result<ObserveCluster, AdminError> {
+/// The known cluster that `who` identifies, and whether it has just answered. One that was trusted
+/// before is asked for its ID, since it may have been restored from a backup.
+async fn known_cluster(
+    ctx: &ServerContext,
+    who: &str,
+) -> Result<(ObserveCluster, bool), AdminError> {
     let link = ctx.setup.state.read(|r| find(&r.state, who))?;
-    let Link { cluster, name, key, address, .. } = link;
-    Ok(ObserveCluster { cluster, name, key, address })
+    if link.trust == Trust::Seen {
+        return Ok((as_observed(&link), false));
+    }
+    let addresses: BTreeSet<String> = ctx.setup.state.read(|r| {
+        let same_key = r.state.links().filter(|other| other.key == link.key);
+        same_key.map(|other| other.address.clone()).collect()
+    });
+    let answers = join_all(addresses.iter().map(|address| answer_at(address, link.key))).await;
+    let answers = answers.into_iter().flatten().collect();
+    ctx.setup.state.read(|r| choose(&r.state, &link, who, answers))
+}
+
+fn as_observed(link: &Link) -> ObserveCluster {
+    let Link { cluster, name, key, address, .. } = link.clone();
+    ObserveCluster { cluster, name, key, address }
+}
+
+/// The cluster with this key that answers at an address, unless it is a copy for inspection.
+async fn answer_at(address: &str, key: [u8; 32]) -> Option<ObserveCluster> {
+    let welcome = identify(address, key.into(), None).await.ok()?.welcome;
+    let observed = announcement(welcome.cluster, &welcome.cluster_name, key.into(), address)?;
+    (!is_copy(observed.cluster)).then_some(observed)
+}
+
+/// Which of the clusters that answer with the key of `link` is meant, and whether it is one of them.
+fn choose(
+    chat: &Chat,
+    link: &Link,
+    who: &str,
+    mut answers: Vec<ObserveCluster>,
+) -> Result<(ObserveCluster, bool), AdminError> {
+    answers.retain(|answer| !link.former.contains(&answer.cluster));
+    answers.sort_by_key(|answer| (answer.cluster, answer.address != link.address));
+    answers.dedup_by_key(|answer| answer.cluster);
+    let by_id = ClusterId::parse(who) == Some(link.cluster);
+    let same = answers.iter().find(|answer| answer.cluster == link.cluster);
+    if let Some(same) = same.filter(|_| by_id) {
+        return Ok((same.clone(), true));
+    }
+    match (answers.as_slice(), chat.restored_as(link)) {
+        ([one], _) if !by_id => Ok((one.clone(), true)),
+        ([], None) => Ok((as_observed(link), false)),
+        ([], Some(new)) => Err(AdminError::unavailable(format!(
+            "{who} seems to be restored from a backup, as {}, but does not answer at {}: try \
+             again, or give HOST:PORT of one of its running servers",
+            new.cluster, new.address
+        ))),
+        (others, _) => {
+            let each: Vec<_> =
+                others.iter().map(|one| format!("{} at {}", one.cluster, one.address)).collect();
+            Err(AdminError::refused(format!(
+                "the key of {who} is now that of {}: give HOST:PORT of the cluster to trust",
+                each.join(" and of ")
+            )))
+        }
+    }
 }
 
 /// The one known cluster that `who` identifies.
@@ -198,6 +277,10 @@ fn find(chat: &Chat, who: &str) -> Result<Link, AdminError> {
     if found.is_empty() {
         found = known().filter(loosely).collect();
     }
+    // A restored cluster is listed twice until it is trusted again.
+    let decided = found.iter().filter(|link| link.trust != Trust::Seen);
+    let decided: Vec<_> = decided.map(|link| link.key).collect();
+    found.retain(|link| link.trust != Trust::Seen || !decided.contains(&link.key));
     match found.as_slice() {
         [one] => Ok(Link::clone(one)),
         [] => Err(AdminError::refused(format!(
@@ -221,8 +304,9 @@ fn alias(
     observed: &ObserveCluster,
     wanted: Option<&str>,
 ) -> Result<String, AdminError> {
-    let known = chat.link(observed.cluster).filter(|link| link.key == observed.key);
-    let before = known.map(|link| link.alias.as_str()).filter(|alias| !alias.is_empty());
+    // A restored cluster keeps its name.
+    let known = chat.links().filter(|link| link.key == observed.key);
+    let before = known.map(|link| link.alias.as_str()).find(|alias| !alias.is_empty());
     let alias = wanted.or(before).unwrap_or(&observed.name);
     let instead = "give it another name here with --as NAME";
     if alias == chat.meta().name {
@@ -268,6 +352,12 @@ async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> 
         return Err(AdminError::refused(format!(
             "the link to {} is not stopped",
             display_name(&link)
+        )));
+    }
+    if ctx.setup.state.read(|r| r.state.restored_as(&link).is_some()) {
+        let name = display_name(&link);
+        return Err(AdminError::refused(format!(
+            "{name} was restored from a backup: trust it again with `rustchat link trust {name}`"
         )));
     }
     let is_applied = |chat: &Chat| {

@@ -105,9 +105,14 @@ fn rename(state: &mut [Row], new: &NewCluster) -> Result<Row, BackupError> {
     let row = state.iter_mut().find(|row| row.table == Table::Meta);
     let row = row.ok_or_else(|| damaged("it names no cluster"))?;
     let mut meta = meta_of(row).ok_or_else(|| damaged("it names no cluster"))?;
+    if meta.former.len() >= limits::FORMER_CLUSTERS {
+        // Forgetting an ID would lock out the users who registered under it.
+        return Err(BackupError::Refused(format!(
+            "this cluster was restored {} times, which is the most: use an earlier backup",
+            meta.former.len()
+        )));
+    }
     meta.former.push(meta.cluster);
-    let many = meta.former.len().saturating_sub(limits::FORMER_CLUSTERS);
-    meta.former.drain(..many);
     meta.cluster = new.id;
     new.name.clone_into(&mut meta.name);
     let (now_ms, after) = (now_ms(), meta.last_at_ms.saturating_add(1));

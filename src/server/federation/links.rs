@@ -2,9 +2,11 @@
 
 use crate::chat::command::{AddRemoteUser, Command};
 use crate::chat::ids::{ClusterId, UserId};
-use crate::chat::link::{KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, Link, LinkNumber};
+use crate::chat::link::{
+    KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link, LinkNumber,
+};
 use crate::chat::name::UserName;
-use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT};
+use crate::chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT};
 use crate::federation::{LocalCluster, LocalIdentity, dial, pull_loop, serve};
 use crate::limits;
 use crate::server::backup::succession::is_copy;
@@ -46,7 +48,8 @@ impl LocalCluster for ServerContext {
         let rooms = if format >= ROOMS_FORMAT { KNOWS_ROOMS } else { 0 };
         let edits = if format >= EDITS_FORMAT { KNOWS_EDITS } else { 0 };
         let renames = if format >= ADMIN_FORMAT { KNOWS_RENAMES } else { 0 };
-        let features = rooms | edits | renames;
+        let turned_down = if format >= SAFEGUARDS_FORMAT { KNOWS_TURNED_DOWN } else { 0 };
+        let features = rooms | edits | renames | turned_down;
         Some(LocalIdentity { cluster, name, generation, node_id, features })
     }
 
@@ -56,6 +59,10 @@ impl LocalCluster for ServerContext {
 
     fn link(&self, cluster: ClusterId) -> Option<Link> {
         self.setup.state.read(|r| r.state.link(cluster).cloned())
+    }
+
+    fn new_former_ids(&self, cluster: ClusterId, reported: &[ClusterId]) -> Vec<ClusterId> {
+        self.setup.state.read(|r| r.state.new_former_ids(cluster, reported))
     }
 
     fn user(&self, name: &UserName) -> Option<(UserId, UserName)> {

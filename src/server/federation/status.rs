@@ -1,6 +1,7 @@
 //! The status of other clusters and of the links to them, as this server reports it.
 
 use crate::chat::link::{Link, Stop, Trust};
+use crate::chat::state::State;
 use crate::federation::{ConnectionState, LinkStatus};
 use crate::server::context::ServerContext;
 use crate::tls::Fingerprint;
@@ -13,10 +14,10 @@ pub(crate) fn link_views(ctx: &ServerContext) -> Vec<LinkView> {
     let statuses = &ctx.link_statuses;
     ctx.setup
         .state
-        .read(|r| r.state.links().map(|l| link_view(l, &statuses.of(l.number))).collect())
+        .read(|r| r.state.links().map(|l| link_view(&r.state, l, &statuses.of(l.number))).collect())
 }
 
-fn link_view(link: &Link, now: &LinkStatus) -> LinkView {
+fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
     let (line, down) = match &now.connection {
         ConnectionState::Idle => (LinkConnection::Idle, ""),
         ConnectionState::Connecting => (LinkConnection::Connecting, ""),
@@ -29,6 +30,13 @@ fn link_view(link: &Link, now: &LinkStatus) -> LinkView {
         Trust::Distrusted => (LinkTrust::Distrusted, ""),
         Trust::Stopped(stop) => (LinkTrust::Stopped, stop_reason(stop)),
     };
+    let why = match chat.restored_as(link).filter(|_| !why.is_empty()) {
+        Some(new) => format!(
+            "it was restored from a backup, as {}: trust it again with `rustchat link trust {}`",
+            new.cluster, link.alias
+        ),
+        None => why.to_owned(),
+    };
     LinkView {
         name: link.alias.clone(),
         announced: link.name.clone(),
@@ -38,7 +46,7 @@ fn link_view(link: &Link, now: &LinkStatus) -> LinkView {
         heard_at_ms: link.heard_ms,
         trust: trust.into(),
         line: line.into(),
-        why: why.to_owned(),
+        why,
         round_trip_us: now.round_trip.map(|t| u64::try_from(t.as_micros()).unwrap_or(u64::MAX)),
         imported: link.imported.position,
         theirs: now.theirs,

@@ -121,8 +121,8 @@ impl Session {
             Purpose::Link | Purpose::Visit | Purpose::Admin if identity.is_none() => {
                 self.close_with(&self.waiting_for());
             }
-            Purpose::Link => self.hand_off(PeerKind::Cluster),
-            Purpose::Admin => self.hand_off(PeerKind::Operator),
+            Purpose::Link => self.hand_off(PeerKind::Cluster, hello.features),
+            Purpose::Admin => self.hand_off(PeerKind::Operator, 0),
             Purpose::Visit => {
                 self.phase = Phase::Locating { device: None };
                 self.ask(Query::Destination { placed: hello.placed });
@@ -160,11 +160,15 @@ impl Session {
         format!("no leader: {live} of {voters} servers are up")
     }
 
-    pub(super) fn send_welcome(&mut self) {
+    /// `asked` are the features of the hello that concern the welcome.
+    pub(super) fn send_welcome(&mut self, asked: u64) {
         self.welcome_identity = self.setup.state.identity();
         let (cluster, generation) = self.welcome_identity.unwrap_or_default();
         let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
-        let (began_ms, former) = self.setup.state.read(meta);
+        let (began_ms, mut former) = self.setup.state.read(meta);
+        if asked & wire::link::ALL_FORMER_IDS == 0 {
+            former.drain(..former.len().saturating_sub(limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS));
+        }
         let features = self.features();
         self.sent_features = features;
         self.send(ServerMsg::Welcome(Welcome {

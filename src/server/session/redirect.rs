@@ -6,9 +6,9 @@ use crate::server::placement::Destination;
 use crate::wire::message::{ServerAddress, ServerMsg};
 
 impl Session {
-    /// Gives up the connection, because it is not for chat.
-    pub(super) fn hand_off(&mut self, to: PeerKind) {
-        self.send_welcome();
+    /// Gives up the connection, because it is not for chat. `asked` are the hello's features.
+    pub(super) fn hand_off(&mut self, to: PeerKind, asked: u64) {
+        self.send_welcome(asked);
         self.phase = Phase::Closed;
         self.out.push(Output::HandOff { to, challenge: self.challenge() });
     }
@@ -17,10 +17,12 @@ impl Session {
         let Phase::Locating { device } = self.phase else { return };
         match (place, device, address) {
             // A guest needs only the relay to its home cluster, which works without a leader here.
-            (Destination::Here | Destination::Nowhere, None, _) => self.hand_off(PeerKind::Guest),
+            (Destination::Here | Destination::Nowhere, None, _) => {
+                self.hand_off(PeerKind::Guest, 0)
+            }
             (Destination::Here, Some(device), _) => {
                 self.phase = Phase::Login { device, attempt: Attempt::None };
-                self.send_welcome();
+                self.send_welcome(0);
             }
             // A relayed client cannot be redirected: the other cluster knows only this server.
             (Destination::At(_), ..) if self.relayed_for.is_some() => {

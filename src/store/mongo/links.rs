@@ -40,6 +40,10 @@ pub(super) fn link(link: &Link) -> Document {
     if link.features != 0 {
         document.insert("features", int(link.features));
     }
+    if link.refused != 0 || link.undelivered_ms != 0 {
+        document.insert("refused", int(link.refused));
+        document.insert("undelivered_at", date(link.undelivered_ms));
+    }
     document
 }
 
@@ -75,6 +79,8 @@ pub(super) fn read_link(read: &FieldReader<'_>) -> Result<Link, StoreError> {
         },
         exported: Exported { position: read.number("exported")?, hash: read.hex("exported_hash")? },
         turned_down: read.number("turned_down")?,
+        refused: if read.has("refused") { read.number("refused")? } else { 0 },
+        undelivered_ms: if read.has("refused") { read.date("undelivered_at")? } else { 0 },
         rows: read.number("rows")?,
         features: if read.has("features") { read.number("features")? } else { 0 },
         room_news,

@@ -15,6 +15,9 @@ use pb::link_ask::Ask as AskKind;
 /// Version of the protocol between clusters.
 pub const VERSION: u32 = 1;
 
+/// Feature bit of the hello that opens a link: the welcome should have all former IDs.
+pub(crate) const ALL_FORMER_IDS: u64 = 256;
+
 /// No other text that is signed with a server's key starts with this.
 const HELLO: &[u8] = b"rustchat link hello 1";
 

@@ -4,7 +4,7 @@ use crate::chat::command::{AddRemoteUser, Import, ObserveCluster, TrustCluster};
 use crate::chat::ids::{ChangeId, ConversationId, DeviceId};
 use crate::chat::link::{
     Export, Exported, Imported, Link, Marks, Messages, RoomExport, RoomExportPosition, RoomNews,
-    SharedSettings, Stop, Trust, UnseenRun,
+    SharedSettings, Stop, Trust, TurnedDown, UnseenRun,
 };
 use crate::wire::convert::{
     all, bytes, bytes_or_empty, change, cluster, cluster_or_zero, clusters_from, clusters_to,
@@ -128,6 +128,14 @@ impl From<&RoomExport> for pb::ExportedRoom {
                     code: refusal.code(),
                 })
             }
+            RoomNews::TurnedDown(m) => News::TurnedDown(pb::TurnedDown {
+                to: Some((&m.to).into()),
+                origin: bytes(&m.origin.0),
+                device: bytes(&m.device.0),
+                first_number: m.first_number,
+                count: m.count,
+                code: m.refusal.code(),
+            }),
             RoomNews::Written(run) => News::Written(run.into()),
             RoomNews::Renamed { user, name } => {
                 News::Renamed(pb::RenamedUser { user: Some(user.into()), name: name.clone() })
@@ -170,6 +178,14 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
                 count: r.count,
                 refusal: refusal(r.code)?,
             },
+            News::TurnedDown(m) => RoomNews::TurnedDown(TurnedDown {
+                to: user(m.to)?,
+                origin: cluster(&m.origin)?,
+                device: device(&m.device)?,
+                first_number: m.first_number,
+                count: m.count,
+                refusal: refusal(m.code)?,
+            }),
             News::Written(run) => RoomNews::Written(run.try_into()?),
             News::Renamed(r) => RoomNews::Renamed { user: user(r.user)?, name: r.name },
             News::Moved(m) => RoomNews::Moved {
@@ -240,6 +256,8 @@ impl From<&Link> for pb::LinkRow {
                 hash: bytes_or_empty(&l.exported.hash),
             }),
             turned_down: l.turned_down,
+            refused: l.refused,
+            undelivered_ms: l.undelivered_ms,
             rows: l.rows,
             features: l.features,
             news_began_ms: l.room_news.began_ms,
@@ -274,6 +292,8 @@ impl TryFrom<pb::LinkRow> for Link {
                 hash: fixed_or_zero(&exported.hash, "hash")?,
             },
             turned_down: l.turned_down,
+            refused: l.refused,
+            undelivered_ms: l.undelivered_ms,
             rows: l.rows,
             features: l.features,
             room_news: RoomExportPosition { began_ms: l.news_began_ms, position: l.news_position },

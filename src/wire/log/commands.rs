@@ -6,8 +6,8 @@ use crate::chat::command::{
 use crate::chat::ids::ConversationId;
 use crate::chat::write::{Invitation, Registration};
 use crate::wire::convert::{
-    all, bytes, bytes_or_empty, change, cluster, device, each, fixed, fixed_or_none, group, login,
-    need, user,
+    all, bytes, bytes_or_empty, change, cluster, clusters_from, clusters_to, device, each, fixed,
+    fixed_or_none, group, login, need, user,
 };
 use crate::wire::pb::command::Command as Kind;
 use crate::wire::types::target;
@@ -69,6 +69,10 @@ impl From<&Command> for Kind {
             Command::SetLinkFeatures { cluster, features } => {
                 let cluster = bytes(&cluster.0);
                 Self::LinkFeatures(pb::LinkFeatures { cluster, features: *features })
+            }
+            Command::AddFormerIds { cluster, former } => {
+                let (cluster, former) = (bytes(&cluster.0), clusters_to(former));
+                Self::FormerIds(pb::FormerIds { cluster, former })
             }
         }
     }
@@ -214,6 +218,10 @@ impl TryFrom<pb::Command> for Command {
             Kind::LinkFeatures(f) => {
                 Self::SetLinkFeatures { cluster: cluster(&f.cluster)?, features: f.features }
             }
+            Kind::FormerIds(f) => Self::AddFormerIds {
+                cluster: cluster(&f.cluster)?,
+                former: clusters_from(&f.former)?,
+            },
             Kind::Space(command) => Self::Space(command.try_into()?),
             Kind::Shards(command) => Self::Shards(command.try_into()?),
             Kind::Recover(r) => Self::Recover { generation: r.generation, skip: r.skip },

@@ -142,7 +142,7 @@ fn user_action(rng: &mut StdRng) -> UserAction {
 
 fn link_command(rng: &mut StdRng) -> Command {
     let cluster = cluster(rng);
-    match rng.random_range(0..10) {
+    match rng.random_range(0..11) {
         0 => {
             let (name, key, address) = (text(rng), rng.random(), text(rng));
             Command::ObserveCluster(ObserveCluster { cluster, name, key, address })
@@ -155,6 +155,7 @@ fn link_command(rng: &mut StdRng) -> Command {
         6 => Command::Rewind { cluster, generation: rng.random() },
         7 => Command::AddRemoteUser(AddRemoteUser { cluster, user: user(rng), name: text(rng) }),
         8 => Command::SetLinkFeatures { cluster, features: rng.random() },
+        9 => Command::AddFormerIds { cluster, former: list(rng, 0, self::cluster) },
         _ => Command::Import(Import {
             cluster,
             generation: rng.random(),
@@ -228,6 +229,8 @@ fn link(rng: &mut StdRng) -> Link {
         imported: Imported { generation: rng.random(), position: rng.random(), hash: hash(rng) },
         exported: Exported { position: rng.random(), hash: hash(rng) },
         turned_down: rng.random(),
+        refused: rng.random(),
+        undelivered_ms: rng.random(),
         rows: rng.random(),
         features: rng.random(),
         room_news: RoomExportPosition { began_ms: rng.random(), position: rng.random() },

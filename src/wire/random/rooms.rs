@@ -4,7 +4,7 @@ use super::log::session_ref;
 use super::{conversation, device, list, number, refusal, run, small, some, text, user};
 use crate::chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::chat::ids::{ChangeId, UserId};
-use crate::chat::link::{RoomExport, RoomNews, SharedSettings};
+use crate::chat::link::{RoomExport, RoomNews, SharedSettings, TurnedDown};
 use crate::chat::name::RoomName;
 use crate::chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 use crate::wire::message::RoomInfo;
@@ -108,7 +108,7 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
 /// An update of a room that two clusters share.
 pub(super) fn news(rng: &mut StdRng) -> RoomExport {
     let (user, change) = (user(rng), ChangeId(rng.random()));
-    let news = match rng.random_range(0..6) {
+    let news = match rng.random_range(0..7) {
         0 => RoomNews::Settings(SharedSettings {
             name: text(rng),
             topic: text(rng),
@@ -126,6 +126,14 @@ pub(super) fn news(rng: &mut StdRng) -> RoomExport {
             refusal: refusal(rng),
         },
         4 => RoomNews::Written(run(rng)),
+        5 => RoomNews::TurnedDown(TurnedDown {
+            to: user,
+            origin: super::cluster(rng),
+            device: device(rng),
+            first_number: rng.random(),
+            count: rng.random(),
+            refusal: refusal(rng),
+        }),
         _ if rng.random() => RoomNews::Renamed { user, name: text(rng) },
         _ => RoomNews::Moved { user, name: text(rng), joins: rng.random(), change },
     };

@@ -81,3 +81,28 @@ fn a_discovered_cluster_is_evicted_for_one_that_an_operator_inspected() {
     full.apply(2_000_000, &commands);
     assert!(full.link_by_alias("y").is_some() && full.link(id(2)).is_none());
 }
+
+#[test]
+fn a_name_reaches_the_restored_cluster_or_is_refused() {
+    let (old, new, other) = (hear(1, 1, "east"), hear(2, 1, "east"), hear(3, 1, "east"));
+    let before = chat(std::slice::from_ref(&old), &[trusted(1, "hq")]);
+    let after = chat(&[old.clone(), new.clone()], &[trusted(1, "hq")]);
+    let chosen = |chat: &Chat, who: &str, answers: &[&ObserveCluster]| {
+        let answers = answers.iter().copied().cloned().collect();
+        let chosen = choose(chat, &find(chat, who).unwrap(), who, answers);
+        chosen.map(|(observed, heard)| (observed.cluster, heard)).map_err(|no| no.text)
+    };
+    for who in ["hq", "east", &Fingerprint::from([1; 32]).to_string()] {
+        for chat in [&before, &after] {
+            assert_eq!(chosen(chat, who, &[&new, &new]), Ok((id(2), true)));
+            assert_eq!(chosen(chat, who, &[&old]), Ok((id(1), true)));
+            let several = chosen(chat, who, &[&new, &other]).unwrap_err();
+            assert!(several.contains("h2:1") && several.contains("h3:1"), "{several}");
+        }
+        assert_eq!(chosen(&before, who, &[]), Ok((id(1), false)));
+        assert!(chosen(&after, who, &[]).unwrap_err().contains("restored"));
+    }
+    assert_eq!(chosen(&after, &id(1).to_string(), &[&old, &new]), Ok((id(1), true)));
+    assert!(chosen(&after, &id(1).to_string(), &[&new]).is_err(), "that ID is gone");
+    assert_eq!(alias(&after, &new, None).ok().as_deref(), Some("hq"));
+}
