@@ -45,7 +45,93 @@ mod tests {
     use super::*;
     use crate::chat::scripts::seeds;
     use crate::wire::message::ClientMsg;
-    use crate::wire::{client, random};
+    use crate::wire::{DESCRIPTORS, client, link, random};
+    use bytes::Bytes;
+    use prost::Message;
+    use prost::encoding::{encode_key, encode_varint};
+
+    /// The parts of `descriptor.proto` that say where lists are.
+    #[derive(Message)]
+    struct Files {
+        #[prost(message, repeated, tag = "1")]
+        files: Vec<File>,
+    }
+
+    #[derive(Message)]
+    struct File {
+        #[prost(message, repeated, tag = "4")]
+        types: Vec<Type>,
+    }
+
+    #[derive(Message)]
+    struct Type {
+        #[prost(string, tag = "1")]
+        name: String,
+        #[prost(message, repeated, tag = "2")]
+        fields: Vec<Field>,
+    }
+
+    #[derive(Message)]
+    struct Field {
+        #[prost(uint32, tag = "3")]
+        number: u32,
+        #[prost(uint32, tag = "4")]
+        label: u32,
+        #[prost(uint32, tag = "5")]
+        kind: u32,
+        #[prost(string, tag = "6")]
+        type_name: String,
+    }
+
+    /// The paths to all lists of strings, bytes and messages in a type of message.
+    fn lists(types: &[Type], name: &str) -> Vec<Vec<u32>> {
+        const REPEATED: u32 = 3;
+        const LENGTH_DELIMITED: [u32; 3] = [9, 11, 12];
+        let mut paths = Vec::new();
+        for field in types.iter().filter(|it| it.name == name).flat_map(|it| &it.fields) {
+            if field.label == REPEATED && LENGTH_DELIMITED.contains(&field.kind) {
+                paths.push(vec![field.number]);
+            }
+            let inner = lists(types, field.type_name.rsplit('.').next().unwrap());
+            paths.extend(inner.into_iter().map(|path| [vec![field.number], path].concat()));
+        }
+        paths
+    }
+
+    /// A message with `count` empty values at the end of a path.
+    fn filled(path: &[u32], count: usize) -> Vec<u8> {
+        let inner = if path.len() > 1 { filled(&path[1..], count) } else { Vec::new() };
+        let mut field = Vec::new();
+        encode_key(path[0], WireType::LengthDelimited, &mut field);
+        encode_varint(inner.len() as u64, &mut field);
+        field.extend(inner);
+        field.repeat(if path.len() > 1 { 1 } else { count })
+    }
+
+    #[test]
+    fn every_list_in_a_frame_from_outside_the_cluster_has_a_bound() {
+        type Decode = fn(Bytes) -> Option<WireError>;
+        let files = Files::decode(DESCRIPTORS).unwrap().files;
+        let types: Vec<_> = files.into_iter().flat_map(|file| file.types).collect();
+        let frames: [(&str, Decode); 4] = [
+            ("ClientFrame", |bytes| client::decode_client(bytes).err()),
+            ("ServerFrame", |bytes| client::decode_server(bytes).err()),
+            ("LinkAsk", |bytes| link::decode_ask(bytes).err()),
+            ("LinkAnswer", |bytes| link::decode_answer(bytes).err()),
+        ];
+        assert!(lists(&types, "ClientFrame").contains(&vec![6, 1, 5]));
+        let mut without_bound = Vec::new();
+        for (name, decode) in frames {
+            for path in lists(&types, name) {
+                let frame = Bytes::from(filled(&path, 40_000));
+                let size = frame.len() as u64;
+                if crate::fuzz::most_held(|| drop(decode(frame))) > size {
+                    without_bound.push((name, path));
+                }
+            }
+        }
+        assert!(without_bound.is_empty(), "{without_bound:?}");
+    }
 
     #[test]
     fn counts_match_the_contents() {
