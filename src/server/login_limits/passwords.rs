@@ -31,6 +31,11 @@ const FREE_TRIES: u32 = 3;
 /// The delay after the first attempt that is not free. It doubles up to `MAX_WAIT`.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
 const MAX_WAIT: Duration = Duration::from_secs(60);
+/// Wrong passwords from one address, under any names, without a delay. An office shares an address.
+const FREE_TRIES_PER_ADDRESS: u32 = 20;
+/// An address gets one of them back in this time: faster than a few clients with an outdated
+/// password use them up.
+const ADDRESS_REFILL: Duration = Duration::from_secs(6);
 
 /// After a wrong password the thread pauses for this many times as long as the check took, so that
 /// guessing takes at most a quarter of a core.
@@ -266,23 +271,31 @@ struct FailedAttempts {
     until: Instant,
 }
 
-/// Failed logins per name and address. They cause delays, never a ban, and never for the name
-/// alone: an attacker cannot lock a user out.
+/// Failed logins per name and address, and per address. They cause delays, never a ban, and never
+/// for the name alone: an attacker elsewhere cannot lock a user out.
 #[derive(Debug, Default)]
 pub(crate) struct Throttle {
     failed: BTreeMap<(String, Origin), FailedAttempts>,
+    /// When each address has all its free attempts again.
+    refilled_at: BTreeMap<Origin, Instant>,
 }
 
 impl Throttle {
-    /// How long this pair must still wait before its next attempt.
+    /// How long this name must still wait before its next attempt from this address.
     #[must_use]
     pub(crate) fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
-        let failed = self.failed.get(&(name.to_owned(), Origin::of(address)))?;
-        failed.until.checked_duration_since(now).filter(|wait| !wait.is_zero())
+        let origin = Origin::of(address);
+        let pair = self.failed.get(&(name.to_owned(), origin));
+        let for_name = pair.map(|failed| failed.until.saturating_duration_since(now));
+        let others_refill = ADDRESS_REFILL * (FREE_TRIES_PER_ADDRESS - 1);
+        let refilled_at = self.refilled_at.get(&origin);
+        let for_address = refilled_at.map(|at| at.saturating_duration_since(now + others_refill));
+        for_name.max(for_address).filter(|wait| !wait.is_zero())
     }
 
     /// Counts a wrong password and sets the delay before the next attempt.
     pub(crate) fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
+        self.charge(Origin::of(address), now);
         if self.failed.len() >= limits::FAILED_LOGINS {
             self.make_room(now);
         }
@@ -296,7 +309,20 @@ impl Throttle {
         }
     }
 
-    /// Forgets the failed attempts after a correct password.
+    /// Attempts that passed [`Self::wait`] together are all charged, and lengthen the next delay.
+    fn charge(&mut self, origin: Origin, now: Instant) {
+        let at = self.refilled_at.entry(origin).or_insert(now);
+        *at = now.max(*at) + ADDRESS_REFILL;
+        if self.refilled_at.len() > limits::FAILED_LOGINS {
+            let first = self.refilled_at.iter().min_by_key(|(_, at)| **at);
+            if let Some(first) = first.map(|(origin, _)| *origin) {
+                self.refilled_at.remove(&first);
+            }
+        }
+    }
+
+    /// Forgets the name's failed attempts after a correct password. Those of the address stay, or
+    /// one account would be enough to guess without a limit.
     pub(crate) fn passed(&mut self, name: &str, address: IpAddr) {
         self.failed.remove(&(name.to_owned(), Origin::of(address)));
     }

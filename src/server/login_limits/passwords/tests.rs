@@ -70,8 +70,9 @@ fn waits_grow_for_one_pair_only_and_end_with_the_right_password() {
         throttle.failed("alice", HERE, now);
         assert_eq!(throttle.wait("alice", HERE, now), None);
     }
-    let mut longest = Duration::ZERO;
+    let (mut now, mut longest) = (now, Duration::ZERO);
     for _ in 0..80 {
+        now += longest;
         throttle.failed("alice", HERE, now);
         let wait = throttle.wait("alice", HERE, now).unwrap();
         assert!(wait >= longest && wait <= MAX_WAIT);
@@ -85,11 +86,33 @@ fn waits_grow_for_one_pair_only_and_end_with_the_right_password() {
 }
 
 #[test]
+fn an_address_gets_twenty_wrong_passwords_and_then_ten_a_minute_under_any_names() {
+    for at_once in [1, 5] {
+        let (mut throttle, start) = (Throttle::default(), Instant::now());
+        let mut guesses = 0;
+        for second in 0..600 {
+            let now = start + Duration::from_secs(second);
+            while guesses < 1000 && throttle.wait("next", HERE, now).is_none() {
+                for _ in 0..at_once {
+                    guesses += 1;
+                    throttle.failed(&format!("user{guesses}"), HERE, now);
+                }
+                throttle.passed("own", HERE);
+            }
+            assert_eq!(throttle.wait("user1", [192, 0, 2, 77].into(), now), None);
+        }
+        assert!((119..=120).contains(&guesses), "{guesses}");
+    }
+}
+
+#[test]
 fn memory_is_bounded() {
     let (mut throttle, now) = (Throttle::default(), Instant::now());
     for n in 0..2 * limits::FAILED_LOGINS {
-        throttle.failed(&format!("user{n}"), HERE, now);
+        let address = std::net::Ipv4Addr::from(u32::try_from(n).unwrap());
+        throttle.failed(&format!("user{n}"), address.into(), now);
     }
+    assert!(throttle.refilled_at.len() <= limits::FAILED_LOGINS);
     assert!(throttle.failed.len() <= limits::FAILED_LOGINS);
 }
 
