@@ -26,6 +26,7 @@ pub mod store;
 pub mod telemetry;
 pub mod tls;
 mod ui;
+mod units;
 pub mod wire;
 
 #[cfg(test)]

@@ -1,16 +1,15 @@
 //! The program's entry point. Results become exit codes only here.
 
-use clap::Parser;
 use rustchat::chat::text::printable;
-use rustchat::cli::args::Cli;
 use rustchat::cli::outcome::{End, Failure, Kind};
+use rustchat::config::secrets::hidden_in;
 use rustchat::{cli, telemetry};
 use std::io::Write;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
     telemetry::panics();
-    let cli = match Cli::try_parse() {
+    let cli = match cli::usage::parse(&std::env::args_os().collect::<Vec<_>>()) {
         Ok(cli) => cli,
         Err(answer) => {
             let usage = answer.use_stderr();
@@ -49,7 +48,7 @@ fn code(kind: Kind) -> u8 {
 fn print_failure(failure: &Failure) {
     let text = failure.to_string();
     // The text may contain untrusted input, such as names.
-    let lines: Vec<_> = text.lines().map(printable).collect();
+    let lines: Vec<_> = text.lines().map(|line| printable(&hidden_in(line)).into_owned()).collect();
     // Indent the other lines, so that untrusted text cannot look like a message of the program. In
     // the journal, each line is a message of its own and needs the prefix.
     let begin = telemetry::error_prefix();

@@ -79,12 +79,15 @@ pub(super) fn load(settings: &SettingArgs) -> Result<Effective, Failure> {
 }
 
 fn table(rows: &[Row], origin: bool) -> Vec<String> {
-    let width = |of: fn(&Row) -> &str| rows.iter().map(|row| of(row).chars().count()).max();
-    let (keys, values) = (width(|row| &row.key), width(|row| &row.shown));
-    let (keys, values) = (keys.unwrap_or(0), values.unwrap_or(0));
+    let value = |row: &Row| match &row.words {
+        Some(words) => format!("{} ({words})", row.shown),
+        None => row.shown.clone(),
+    };
+    let keys = rows.iter().map(|row| row.key.len()).max().unwrap_or(0);
+    let values = rows.iter().map(|row| value(row).chars().count()).max().unwrap_or(0);
     let line = |row: &Row| match origin {
-        true => format!("{:keys$}  {:values$}  {}", row.key, row.shown, row.origin),
-        false => format!("{:keys$}  {}", row.key, row.shown),
+        true => format!("{:keys$}  {:values$}  {}", row.key, value(row), row.origin),
+        false => format!("{:keys$}  {}", row.key, value(row)),
     };
     rows.iter().map(line).collect()
 }

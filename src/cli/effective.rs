@@ -3,9 +3,9 @@
 
 use super::installed::given_or_here;
 use crate::config::settings::{Given, Origin, Settings, Sources};
-use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node, units};
+use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::server::ShardSettings;
-use crate::tls;
+use crate::{tls, units};
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 
@@ -36,6 +36,8 @@ pub(super) struct Row {
     pub shown: String,
     /// Full value, secrets included: to compare, never to show.
     pub whole: String,
+    /// A duration in words.
+    pub words: Option<String>,
     pub origin: Origin,
 }
 
@@ -73,7 +75,7 @@ impl Effective {
         let mut rows = Vec::new();
         let mut row = |key: &str, shown: String, origin: &Origin| {
             let (key, whole, origin) = (key.to_owned(), shown.clone(), origin.clone());
-            rows.push(Row { key, shown, whole, origin });
+            rows.push(Row { key, shown, whole, words: None, origin });
         };
         let path = |given: Option<&Given<PathBuf>>| {
             given.map_or("none".to_owned(), |given| given.value.display().to_string())
@@ -117,9 +119,12 @@ impl Effective {
         row("log.format", log.format.value.name().to_owned(), &log.format.origin);
         row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));
         row("log.keep", log.keep.value.to_string(), &log.keep.origin);
-        for row in rows.iter_mut().filter(|row| row.key == "store") {
-            if let StoreUrl::Mongo(url) = &self.store.value {
-                row.whole.clone_from(url);
+        for row in &mut rows {
+            match (row.key.as_str(), &self.store.value) {
+                ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
+                ("shutdown_grace", _) => row.words = Some(units::in_words(grace.value)),
+                ("repair_after", _) => row.words = Some(units::in_words(repair_after.value)),
+                _ => {}
             }
         }
         rows

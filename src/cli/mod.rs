@@ -13,6 +13,7 @@ pub mod outcome;
 mod output;
 mod setting_args;
 pub(crate) mod signals;
+pub mod usage;
 
 mod archive;
 mod backup;

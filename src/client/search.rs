@@ -1,7 +1,7 @@
 //! Parses search queries such as `disk "no space" from:bob in:#ops after:2h`.
 
 use crate::chat::search::Pattern;
-use crate::limits;
+use crate::{limits, units};
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;
@@ -138,8 +138,8 @@ fn parts(text: &str) -> Vec<(bool, &str)> {
 /// Reads a time as people type it, in milliseconds of UNIX time: `2h` (ago), `14:30` (the last
 /// one), `2026-12-01`, `2026-12-01T14:30` (both in `zone`) or RFC 3339.
 pub(crate) fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
-    if let Some(ago_ms) = span(text) {
-        return Some(now_ms.saturating_sub(ago_ms));
+    if let Some(ago) = units::duration_with_unit(text) {
+        return Some(now_ms.saturating_sub(u64::try_from(ago.as_millis()).ok()?));
     }
     let at = if let Ok(at) = text.parse::<Timestamp>() {
         at
@@ -154,27 +154,6 @@ pub(crate) fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<
         if is_past { at } else { today.yesterday().ok()?.to_zoned(zone.clone()).ok()?.timestamp() }
     };
     u64::try_from(at.as_millisecond()).ok()
-}
-
-/// Reads a length of time such as `2h` or `1h30m`, in milliseconds.
-fn span(text: &str) -> Option<u64> {
-    let (mut all, mut number) = (0_u64, None::<u64>);
-    for c in text.chars() {
-        if let Some(digit) = c.to_digit(10) {
-            number = Some(number.unwrap_or(0).checked_mul(10)?.checked_add(digit.into())?);
-            continue;
-        }
-        let unit = match c {
-            's' => 1_000,
-            'm' => 60_000,
-            'h' => 3_600_000,
-            'd' => 86_400_000,
-            'w' => 604_800_000,
-            _ => return None,
-        };
-        all = all.checked_add(number.take()?.checked_mul(unit)?)?;
-    }
-    (!text.is_empty() && number.is_none()).then_some(all)
 }
 
 #[cfg(test)]
@@ -213,7 +192,7 @@ mod tests {
             ("2026-12-24T12:00:00.250+00:00", Some(NOW_MS + 250)),
             ("13:00", Some(NOW_MS - HOUR_MS)),
             ("15:00", Some(NOW_MS - 23 * HOUR_MS)),
-            ("2 h", None),
+            ("1y", Some(NOW_MS - 365 * 24 * HOUR_MS)),
             ("h", None),
             ("2", None),
             ("2x", None),

@@ -5,8 +5,8 @@ pub(crate) mod chat_settings;
 pub(crate) mod dirs;
 pub(crate) mod founded;
 pub(crate) mod own_node;
+pub mod secrets;
 pub mod settings;
-pub(crate) mod units;
 
 mod nodes;
 mod toml_table;
@@ -25,6 +25,9 @@ pub(crate) const SINGLE_ADMIN_PORT: u16 = 7301;
 pub(crate) const DISCOVERY_PORT: u16 = 7100;
 /// Name of a single-server cluster that was started without `nodes.conf`.
 const SINGLE_NAME: &str = "single";
+const UNCLEAR_URL: &str = "the store's URL is not valid, and is not shown because it may hold a \
+    password. Check its host and port, and percent-encode special characters in passwords: ? as \
+    %3F, @ as %40, / as %2F, : as %3A, & as %26, % as %25";
 
 /// The contents of `nodes.conf`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,7 +62,7 @@ pub struct Node {
 }
 
 /// Where a server keeps its data.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub enum StoreUrl {
     /// In its data directory.
     #[default]
@@ -74,10 +77,11 @@ impl StoreUrl {
         let rest = ["mongodb://", "mongodb+srv://"].iter().find_map(|p| text.strip_prefix(p));
         match rest {
             _ if text == "embedded" => Ok(Self::Embedded),
+            Some(_) if secrets::masked(text).is_none() => Err(UNCLEAR_URL.to_owned()),
             Some(rest) if !rest.trim_start_matches('/').is_empty() => Ok(Self::Mongo(text.into())),
             _ => Err(format!(
                 "{:?} is not a store; write \"embedded\" or \"mongodb://HOST:PORT/DATABASE\"",
-                without_password(text)
+                secrets::shown(text)
             )),
         }
     }
@@ -94,7 +98,7 @@ impl StoreUrl {
         if after_scheme.contains('/') {
             return Err(format!(
                 "{:?} names a database; leave it out, each server gets one of its own",
-                without_password(url)
+                secrets::shown(url)
             ));
         }
         let options = options.map(|options| format!("?{options}")).unwrap_or_default();
@@ -107,32 +111,22 @@ impl std::fmt::Display for StoreUrl {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Embedded => f.write_str("embedded"),
-            Self::Mongo(url) => f.write_str(&without_password(url)),
+            Self::Mongo(url) => f.write_str(&secrets::shown(url)),
         }
     }
 }
 
-/// A URL without passwords, for errors and logs. Options may hold secrets, too, so only their names
-/// are left.
-fn without_password(url: &str) -> String {
-    let (place, options) = url.split_once('?').map_or((url, None), |(p, o)| (p, Some(o)));
-    let mut shown = match (place.split_once("://"), place.rsplit_once('@')) {
-        (Some((scheme, _)), Some((_, host))) => format!("{scheme}://…@{host}"),
-        _ => place.to_owned(),
-    };
-    for (n, option) in options.into_iter().flat_map(|all| all.split('&')).enumerate() {
-        shown.push(if n == 0 { '?' } else { '&' });
-        shown.push_str(option.split('=').next().unwrap_or(""));
-        shown.push_str("=…");
+impl std::fmt::Debug for StoreUrl {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        std::fmt::Display::fmt(self, f)
     }
-    shown
 }
 
-/// An error in the configuration.
+/// An error in the configuration. It may quote a store's URL that stands in the wrong place.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// An error in a line of a file. The text says what to write instead.
-    #[error("{file}:{line}: {text}")]
+    #[error("{file}:{line}: {}", secrets::hidden_in(.text))]
     Line {
         /// The path, as given.
         file: String,
@@ -140,14 +134,14 @@ pub enum ConfigError {
         line: usize,
         text: String,
     },
-    #[error("{file}: {text}")]
+    #[error("{}: {text}", secrets::hidden_in(.file))]
     File {
         /// The path, as given.
         file: String,
         text: String,
     },
     /// An invalid setting from a flag, a variable or a credential.
-    #[error("{origin}: {text}")]
+    #[error("{origin}: {}", secrets::hidden_in(.text))]
     Setting { origin: settings::Origin, text: String },
     /// This machine is none of the servers in `nodes.conf`, or could be several.
     #[error("{0}")]

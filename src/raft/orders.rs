@@ -92,7 +92,8 @@ pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAn
     if dry_run {
         return OrderAnswer::Done(format!("server {node_id} would be {what}"));
     }
-    if ctx.set_draining(on) {
+    let is_changed = ctx.set_draining(on);
+    if is_changed {
         let term = ctx.store.vote().map_or(0, |vote| vote.term);
         let text = format!("this server is {what}");
         ctx.events.note(EventBuilder::new(term, EventKind::Drain).granted(on).text(text));
@@ -100,7 +101,11 @@ pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAn
     if on {
         leader_transfer::transfer_leadership(ctx).await;
     }
-    OrderAnswer::Done(format!("server {node_id} is {what}"))
+    OrderAnswer::Done(match (is_changed, on) {
+        (true, _) => format!("server {node_id} is {what}"),
+        (false, true) => format!("server {node_id} is drained already"),
+        (false, false) => format!("server {node_id} was not drained: nothing was changed"),
+    })
 }
 
 /// Carries out an order on the leader. Called from one task.

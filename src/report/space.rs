@@ -1,8 +1,10 @@
 //! Retention and quotas in words and as JSON.
 
 use crate::chat::space::UNLIMITED;
+use crate::units;
 use crate::wire::space_status::SpaceStatus;
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// A removal lag below this many seconds is not reported.
 const USUAL_LAG_S: u64 = 60;
@@ -15,17 +17,15 @@ pub(crate) fn size(bytes: u64) -> String {
     format!("{} {name}", number.trim_end_matches(".0"))
 }
 
-/// Formats an age in the syntax of `--age`: `90d`, or `forever`.
+/// An age such as `90 days`, or `forever`.
 pub(crate) fn age(seconds: u64) -> String {
     if seconds == 0 || seconds == UNLIMITED {
         return "forever".to_owned();
     }
-    let mut units = [(86_400, 'd'), (3600, 'h'), (60, 'm')].into_iter();
-    let (unit, name) = units.find(|(unit, _)| seconds.is_multiple_of(*unit)).unwrap_or((1, 's'));
-    format!("{}{name}", seconds / unit)
+    units::in_words(Duration::from_secs(seconds))
 }
 
-/// For example `kept 90d, at most 2 GiB`.
+/// For example `kept 90 days, at most 2 GiB`.
 pub(crate) fn kept(max_age_s: u64, max_bytes: u64) -> String {
     match (max_age_s, max_bytes) {
         (_, 0) => format!("kept {}", age(max_age_s)),

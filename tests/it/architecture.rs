@@ -6,20 +6,21 @@ use rustchat::cli::args::Cli;
 use std::path::PathBuf;
 
 /// The other modules that each module of `src` may use. A module that is missing here may use none.
-const EDGES: [(&str, &[&str]); 23] = [
+const EDGES: [(&str, &[&str]); 24] = [
     ("limits", &[]),
     ("priority", &[]),
     ("clock", &[]),
+    ("units", &[]),
     ("telemetry", &["chat"]),
     ("tls", &[]),
-    ("config", &["limits"]),
+    ("config", &["limits", "units"]),
     ("chat", &["limits"]),
     ("wire", &["chat", "tls", "limits"]),
     ("store", &["wire", "chat", "limits"]),
     ("discovery", &["wire", "chat", "tls", "limits"]),
     ("raft", &["store", "wire", "chat", "tls", "clock", "limits"]),
-    ("report", &["wire", "chat", "limits"]),
-    ("client", &["discovery", "report", "wire", "chat", "tls", "clock", "limits"]),
+    ("report", &["wire", "chat", "limits", "units"]),
+    ("client", &["discovery", "report", "wire", "chat", "tls", "clock", "limits", "units"]),
     ("hooks", &["chat", "limits"]),
     ("irc", &["wire", "chat", "clock", "limits"]),
     ("federation", &["client", "wire", "chat", "tls", "limits"]),
@@ -42,7 +43,7 @@ const EDGES: [(&str, &[&str]); 23] = [
             "limits",
         ],
     ),
-    ("ui", &["client", "report", "chat", "wire", "clock", "limits"]),
+    ("ui", &["client", "report", "chat", "wire", "clock", "limits", "units"]),
     ("bench", &["client", "irc", "chat", "wire", "tls", "priority", "limits"]),
     ("cli", ALL),
     ("demo", ALL),
@@ -70,6 +71,7 @@ const ALL: &[&str] = &[
     "telemetry",
     "tls",
     "ui",
+    "units",
     "wire",
 ];
 /// The types of `chat` that `raft` may use.

@@ -2,7 +2,7 @@
 
 use crate::edits::change;
 use crate::harness::{
-    Cluster, Guard, Person, Raw, Stores, ends, over_every_store, texts, wait_until,
+    Cluster, Guard, Person, Raw, Stores, Terminal, ends, over_every_store, texts, wait_until,
 };
 use crate::released::releases;
 use crate::rooms;
@@ -183,7 +183,26 @@ fn a_room_loses_its_old_messages_and_nothing_is_removed_by_mistake() {
     wait_for_removal(&cluster, 1);
     assert_eq!(shown(&cluster, "retention")["rooms"][0]["bytes"], 0);
     let status = texts(&cluster.rustchat(&["status"])).0;
-    assert!(status.contains("kept 90d; rooms with their own retention: 1"), "{status}");
+    assert!(status.contains("kept 90 days; rooms with their own retention: 1"), "{status}");
+}
+
+#[test]
+fn an_age_is_answered_in_words_and_a_terminal_asks_below_a_day() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let set = |age| admin(&cluster, &["retention", "set", "--age", age]);
+    assert_eq!(set("6m").trim(), "messages are kept 6 minutes");
+    assert_eq!(set("1y").trim(), "messages are kept 1 year");
+    assert!(set("365d").contains("nothing was changed"));
+    let (home, nodes) = (tempfile::tempdir().unwrap(), cluster.conf());
+    for (answer, code, age_s) in [("\r", 5, 365 * 86_400), ("y\r", 0, 360)] {
+        let words = ["retention", "set", "--age", "6m", "--nodes", nodes.to_str().unwrap()];
+        let mut terminal = Terminal::run(home.path(), words);
+        terminal.wait_for(SOON, "after 6 minutes");
+        terminal.keys(answer);
+        assert_eq!(terminal.ended(SOON), code);
+        assert_eq!(shown(&cluster, "retention")["cluster"]["max_age_s"], age_s);
+    }
 }
 
 #[test]

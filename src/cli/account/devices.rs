@@ -45,7 +45,8 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
     let meant = |d: &&DeviceInfo| !prefix.is_empty() && d.id.to_string().starts_with(&prefix);
     let mut meant = all.iter().filter(meant);
     match (meant.next(), meant.next()) {
-        (None, _) => Err(Failure::usage(format!("no device of yours begins with {prefix:?}"))),
+        // Not quoted: it may be a token.
+        (None, _) => Err(Failure::usage("no device of yours has this ID: see `rustchat devices`")),
         (Some(_), Some(_)) => {
             Err(Failure::usage(format!("several devices begin with {prefix:?}: give more digits")))
         }

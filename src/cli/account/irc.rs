@@ -91,7 +91,8 @@ async fn list(client: &Client) -> Printed {
 
 async fn revoke(client: &Client, name: &str) -> Printed {
     let tokens = client.irc_access().await?.tokens;
-    let unknown = || Failure::usage(format!("you have no token {name:?}: see `rustchat irc list`"));
+    // Not quoted: it may be the token itself.
+    let unknown = || Failure::usage("you have no token of this name: see `rustchat irc list`");
     let (device, _) = tokens.iter().find(|(_, label)| label == name).ok_or_else(unknown)?;
     client.revoke(*device).await?;
     Ok((format!("{name} is revoked"), json!({ "revoked": name, "schema": 1 })))

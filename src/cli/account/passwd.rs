@@ -24,6 +24,7 @@ pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {
     // A device without a token needs the password to log in.
     config.account.password = Some(old.clone());
     let client = log_in(config, None).await?;
+    let what = if new == old { "is the same as before" } else { "is changed" };
     let wanted = NewPassword { old, new, keep_devices: args.keep_devices };
     let result = client.change_password(wanted).await;
     client.close().await;
@@ -35,6 +36,6 @@ pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {
         Err(why) => return Err(why.into()),
     }
     let others = if args.keep_devices { "stay logged in" } else { "are logged out" };
-    print_line(&format!("the password of {name} is changed; all other devices {others}"))?;
+    print_line(&format!("the password of {name} {what}; all other devices {others}"))?;
     Ok(End::Done)
 }

@@ -1,8 +1,8 @@
 //! Arguments of the commands that manage a running cluster.
 
 use crate::cli::args::{TargetArgs, TrustArgs};
-use crate::config::units::duration;
 use crate::tls::Fingerprint;
+use crate::units::duration;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -236,7 +236,7 @@ impl PolicyName {
 pub struct InviteArgs {
     #[command(subcommand)]
     pub command: Option<super::user_args::InviteCommand>,
-    /// How long the invitation is valid: 90m, 12h, 7d
+    /// How long the invitation is valid: 90m (minutes), 12h, 7d, 2w
     #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
     pub valid: Duration,
     #[command(flatten)]

@@ -103,7 +103,7 @@ pub(super) async fn undrain(args: &DrainArgs) -> Outcome {
 pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
     let wanted = json!({ "order": "drain", "seat": args.node_id });
     let end = order(&args.order, with_flag(wanted, "force", force)).await?;
-    if !args.wait || args.order.dry_run {
+    if !args.wait || args.order.dry_run || !matches!(end, End::Done) {
         return Ok(end);
     }
     let (nodes, trust) = (args.order.admin.nodes.clone(), args.trust.clone());

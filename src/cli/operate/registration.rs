@@ -4,11 +4,12 @@
 use super::args::{InviteArgs, RegistrationArgs};
 use super::{AdminReply, ask, post_order, print_line, report};
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::config::units::show_duration;
 use crate::limits;
+use crate::units::in_words;
 use crate::wire::invitation;
 use rand::Rng;
 use serde_json::json;
+use std::time::Duration;
 
 /// Characters of a code, without those that look alike.
 const LETTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
@@ -27,7 +28,7 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
     }
     let valid_s = args.valid.as_secs();
     if valid_s == 0 || args.valid > limits::INVITATION_TIME {
-        return Err(Failure::usage("--valid must be from 1s to 365d"));
+        return Err(Failure::usage("--valid must be from 1 second to 1 year"));
     }
     let code = new_code();
     let hash = blake3::Hash::from_bytes(invitation::hash(&code)).to_hex().to_string();
@@ -36,7 +37,7 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
         AdminReply::Done(text) => {
             print_line(&code)?;
             super::warn(&text);
-            let valid = show_duration(args.valid);
+            let valid = in_words(Duration::from_secs(valid_s));
             super::warn(&format!(
                 "with this code one new user may register within {valid}; it is not shown again"
             ));

@@ -5,16 +5,19 @@ use super::room_args::user;
 use super::rooms::{print_json, print_table};
 use super::{fetch, fetch_within, post_order, read, report};
 use crate::chat::name::{RoomName, UserName};
-use crate::cli::outcome::Outcome;
-use crate::config::units;
+use crate::cli::connect::confirm;
+use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::limits;
 use crate::report::space::{age, size};
+use crate::units;
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::{Value, json};
+use std::io::{self, IsTerminal};
 
 const RETENTION: &str = "/v1/retention";
 const SCRUB: &str = "/v1/retention/scrub";
 const QUOTAS: &str = "/v1/quotas";
+const DAY_S: u64 = 86_400;
 
 #[derive(Clone, Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -36,13 +39,13 @@ enum RetentionCommand {
         /// The room to set it for [default: the cluster]
         #[arg(long, value_parser = RoomName::fold)]
         room: Option<RoomName>,
-        /// Remove older messages: 90d, 12h, forever, or default for the cluster's age
+        /// Remove older messages: 1y, 12w, 90d, 12h, forever, or default for the cluster's age
         #[arg(long, group = "limit", value_parser = parse_age)]
         age: Option<Value>,
-        /// Remove the oldest messages beyond this size: 2GiB, 500MB, or none
+        /// Remove the oldest messages beyond this size: 1TB, 2GiB, 500MB, or none
         #[arg(long, group = "limit", value_parser = parse_size)]
         size: Option<Value>,
-        /// Confirm that existing messages beyond the limit are removed
+        /// Confirm that existing messages beyond the limit are removed, and an age below a day
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -102,7 +105,7 @@ fn parse_limit(text: &str, number: Option<u64>) -> Option<Value> {
 
 fn parse_age(text: &str) -> Result<Value, &'static str> {
     let seconds = units::duration(text).ok().map(|time| time.as_secs());
-    parse_limit(text, seconds).ok_or("write it like 90d, 12h or 30m (minutes), or forever")
+    parse_limit(text, seconds).ok_or("write it like 1y, 26w, 90d, 12h or 30m (minutes), or forever")
 }
 
 fn parse_size(text: &str) -> Result<Value, &'static str> {
@@ -116,6 +119,9 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
             show(RETENTION, only, &args.list, room_table).await
         }
         Some(RetentionCommand::Set { room, age, size, yes, admin }) => {
+            if !yes && let Some(age_s) = age.as_ref().and_then(Value::as_u64) {
+                confirm_short_age(room.as_ref(), age_s).await?;
+            }
             let room = room.as_ref().map(RoomName::as_str);
             let wanted = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
             report(post_order(RETENTION, admin, &wanted).await?)
@@ -126,6 +132,20 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
             report(done.map_or_else(|failed| failed, |document| read(&document)))
         }
     }
+}
+
+/// Asks on a terminal before an age below a day is set: `6m` may have been meant as months.
+async fn confirm_short_age(room: Option<&RoomName>, age_s: u64) -> Result<(), Failure> {
+    if age_s >= DAY_S || !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
+        return Ok(());
+    }
+    let messages = room.map_or_else(|| "Messages".to_owned(), |room| format!("Messages in {room}"));
+    let question =
+        format!("{messages} will be removed permanently after {}. Continue? [y/N] ", age(age_s));
+    if confirm(question).await? {
+        return Ok(());
+    }
+    Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed"))
 }
 
 pub(crate) async fn quota(args: &QuotaArgs) -> Outcome {

@@ -9,7 +9,7 @@ use super::outcome::{End, Outcome};
 use super::output::output;
 use super::wait_for;
 use crate::chat::text::{printable, printable_json};
-use crate::config::units::duration;
+use crate::units::duration;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -33,7 +33,7 @@ pub enum SelftestCommand {
         /// A directory on the disk [default: where this machine's server keeps its data]
         dir: Option<PathBuf>,
         /// Minimum rate of large writes, per second
-        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = crate::config::units::size)]
+        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = crate::units::size)]
         min_rate: u64,
         #[command(flatten)]
         options: TestOptions,

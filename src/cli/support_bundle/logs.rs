@@ -5,6 +5,7 @@
 use super::Bundle;
 use crate::chat::text::printable;
 use crate::cli::installed::Machine;
+use crate::config::secrets::hidden_in;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
@@ -98,7 +99,10 @@ fn select(log: &str, from_ms: u64) -> String {
     let (mut text, mut unknown) = (String::new(), 0);
     for line in log.lines().filter(|line| !line.is_empty()) {
         match of_json(line).or_else(|| of_text(line)) {
-            Some((at_ms, line)) if at_ms >= from_ms => text += &format!("{}\n", printable(&line)),
+            Some((at_ms, line)) if at_ms >= from_ms => {
+                // Releases up to 0.2.0 logged passwords that were not percent-encoded.
+                text += &format!("{}\n", printable(&hidden_in(&line)));
+            }
             Some(_) => {}
             // systemd's own lines, which tell how the server ended.
             None if line.starts_with("rustchat.service: ") => {
@@ -158,7 +162,7 @@ mod tests {
 {"ts":"1970-01-01T00:00:00Z","level":"info","target":"rustchat::raft","msg":"SECRET, and old"}
 {"ts":"2026-01-01T00:00:00Z","level":"warn","target":"library","msg":"SECRET","place":"SECRET"}
 {"ts":"2026-01-01T00:00:00Z","target":"rustchat::telemetry","place":"kept.rs:1","why":"SECRET"}
-2026-01-01T00:00:00.1Z  INFO rustchat::raft: kept
+2026-01-01T00:00:00.1Z  INFO rustchat::raft: kept store=mongodb://chat:SECRET?SECRET@db/chat=… keys=k
 2026-01-01T00:00:00.1Z DEBUG append{entry=SECRET}: rustchat::raft: SECRET
 2026-01-01T00:00:00.1Z TRACE library: SECRET
 2026-01-01T00:00:00.1Z  INFO rustchat::server: SECRET audit="login"

@@ -15,9 +15,10 @@ use crate::chat::text::{printable, printable_json};
 use crate::client::survey::{ask_all, read_back};
 use crate::clock::now_ms;
 use crate::config::ConfigError;
-use crate::config::units::duration;
+use crate::config::secrets::hidden_in;
 use crate::report::timeline::Timeline;
 use crate::report::{document, judge, table};
+use crate::units::duration;
 use clap::Args;
 use std::fmt::Display;
 use std::io::Write;
@@ -70,7 +71,7 @@ impl Bundle {
     }
 
     fn lacks(&mut self, what: impl Display, why: impl Display) {
-        self.missing.push(printable(&format!("{what}: {why}")).into_owned());
+        self.missing.push(printable(&hidden_in(&format!("{what}: {why}"))).into_owned());
     }
 }
 

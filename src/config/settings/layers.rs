@@ -204,6 +204,9 @@ impl Layers {
         };
         self.take(key, |text| match text {
             "" => Err("a path is missing".to_owned()),
+            url if url.contains("://") && url.contains(['@', '?']) => {
+                Err("this must be a path; set a database's URL as \"store\"".to_owned())
+            }
             path => Ok(base.join(path)),
         })
     }

@@ -4,8 +4,8 @@
 mod layers;
 mod level;
 
-use super::{ConfigError, StoreUrl, units};
-use crate::limits;
+use super::{ConfigError, StoreUrl};
+use crate::{limits, units};
 use layers::Layers;
 pub use layers::{KEYS, variable};
 pub(super) use layers::{Kind, names, values};
@@ -316,12 +316,18 @@ fn store(layers: &mut Layers, sources: &Sources) -> Option<Given<StoreUrl>> {
     path.is_file().then(|| secret(layers, &path, origin))?
 }
 
-/// Reads the database URL from the first line of a file. Errors never contain the URL.
+/// Reads the database URL from the first line of a file. Errors never contain its secrets.
 fn secret(layers: &mut Layers, file: &Path, origin: Origin) -> Option<Given<StoreUrl>> {
     let read = std::fs::read_to_string(file).map_err(|why| why.to_string());
     let parsed = read.and_then(|text| {
         let url = text.lines().next().unwrap_or("").trim();
-        StoreUrl::parse(url).map_err(|_| "its first line must be the URL of a store".to_owned())
+        // Another text may be a bare password.
+        StoreUrl::parse(url).map_err(|why| {
+            match url.starts_with("mongodb") && url.contains("://") {
+                true => why,
+                false => "its first line must be the URL of a store".to_owned(),
+            }
+        })
     });
     match parsed {
         Ok(value) => Some(Given { value, origin }),

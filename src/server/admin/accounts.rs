@@ -2,7 +2,7 @@
 //! answered once this server has applied it.
 
 use super::caller::Operator;
-use super::propose::{current_node, propose};
+use super::propose::{current_node, noting_no_change, propose};
 use super::reply::{answer, document};
 use super::state::AdminState;
 use crate::chat::command::Command;
@@ -79,7 +79,11 @@ pub(super) async fn set_registration(
     let (word, text) = policy_text(wanted);
     let is_applied = move |chat: &Chat| (chat.meta().registration == wanted).then_some(Ok(()));
     let set = match current_node(&state).await {
-        Ok(ctx) => propose(&ctx, &[Command::SetRegistration(wanted)], is_applied, text).await,
+        Ok(ctx) => {
+            let is_unchanged = ctx.setup.state.read(|r| is_applied(&r.state)).is_some();
+            let text = noting_no_change(text.to_owned(), is_unchanged);
+            propose(&ctx, &[Command::SetRegistration(wanted)], is_applied, &text).await
+        }
         Err(answer) => answer,
     };
     operator.audited_as(&format!("registration {word}"), set)
@@ -129,13 +133,15 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
             Err(format!("the limit of {} unused invitations is reached", limits::INVITATIONS))
         })
     };
-    let closed = ctx.setup.state.read(|r| r.state.meta().registration) == Registration::Closed;
-    let text = match closed {
-        true => {
+    let text = match ctx.setup.state.read(|r| r.state.meta().registration) {
+        Registration::Closed => {
             "registration is closed: the invitation works only after `rustchat registration \
              invite`"
         }
-        false => "the invitation is valid",
+        Registration::Open => {
+            "registration is open: nobody needs an invitation until `rustchat registration invite`"
+        }
+        Registration::Invite => "the invitation is valid",
     };
     propose(&ctx, &[Command::Invite(invitation)], outcome, text).await
 }

@@ -45,6 +45,12 @@ async fn wait_for_format(ctx: &ServerContext) {
     }
 }
 
+/// The answer to a command. One that found its result in place succeeds, so that scripts can repeat
+/// it, but says so.
+pub(super) fn noting_no_change(text: String, is_unchanged: bool) -> String {
+    if is_unchanged { format!("{text}, as before: nothing was changed") } else { text }
+}
+
 /// Submits commands to the log. `outcome` reads their result from the state.
 pub(super) async fn propose(
     ctx: &ServerContext,

@@ -1,7 +1,7 @@
 //! Shows and sets retention and quotas.
 
 use super::caller::Operator;
-use super::propose::{commit, current_node};
+use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, answer, document};
 use super::rooms::{named, room_name, user_named};
 use super::state::AdminState;
@@ -205,10 +205,11 @@ async fn change_retention(
     let command = SpaceCommand::SetRetention { settings, room, retention };
     set(ctx, command, settings, |chat| own_retention(chat, room) == retention).await?;
     let kept = kept(ctx.setup.state.read(|r| age_of(&r.state, retention)), retention.max_bytes);
-    Ok(match name {
+    let text = match name {
         Some(name) => format!("messages in {name} are {kept}"),
         None => format!("messages are {kept}"),
-    })
+    };
+    Ok(noting_no_change(text, retention == old))
 }
 
 /// Fails if a retention would remove messages at once.
@@ -276,16 +277,18 @@ async fn change_quota(ctx: &ServerContext, wanted: &QuotaRequest) -> Result<Stri
         Ok::<_, AdminError>((settings(&r.state)?, user))
     })?;
     let quota = wanted.max_bytes.stored(user.is_some());
+    let is_unchanged = ctx.setup.state.read(|r| own_quota(&r.state, user)) == quota;
     let command = SpaceCommand::SetQuota { settings, user, quota };
     set(ctx, command, settings, |chat| own_quota(chat, user) == quota).await?;
     let shown = |quota: Option<u64>| quota.map_or_else(|| "any amount".to_owned(), size);
-    Ok(ctx.setup.state.read(|r| match user {
+    let text = ctx.setup.state.read(|r| match user {
         Some(user) => {
             let (name, has) = (r.state.name_of(user), size(r.state.bytes_of(user)));
             format!("{name} may keep {} of messages, and has {has}", shown(r.state.quota_of(user)))
         }
         None => format!("users without a quota of their own may keep {}", shown(limit(quota))),
-    }))
+    });
+    Ok(noting_no_change(text, is_unchanged))
 }
 
 async fn set(

@@ -1,7 +1,7 @@
 //! Changes users on administrators' commands.
 
 use super::caller::Operator;
-use super::propose::{commit, current_node};
+use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, AnswerText, document};
 use super::state::AdminState;
 use super::user_messages;
@@ -25,6 +25,8 @@ use std::net::Ipv4Addr;
 const BOT_ATTEMPTS: usize = 8;
 /// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;
+/// Length of a device's ID. A longer text in its place is not recorded: it may be a token.
+const ID_DIGITS: usize = 32;
 
 /// The JSON body of a command.
 #[derive(Deserialize)]
@@ -77,6 +79,7 @@ impl UserRequest {
             Order::Rename { name } => ("rename", name.as_str()),
             Order::ResetPassword { keep_devices: true, .. } => ("reset-password", "--keep-devices"),
             Order::ResetPassword { .. } => ("reset-password", ""),
+            Order::Revoke { device } if device.len() > ID_DIGITS => ("revoke", ""),
             Order::Revoke { device } => ("revoke", device.as_str()),
             Order::RevokeAll {} => ("revoke", "--all"),
             Order::Operator { on } => ("operator", if *on { "on" } else { "off" }),
@@ -110,10 +113,13 @@ pub(super) fn done(mut fields: Value) -> Response {
 }
 
 async fn execute(ctx: &ServerContext, wanted: UserRequest) -> Result<Value, AdminError> {
-    let User { id, name, .. } = ctx.setup.state.read(|r| named(&r.state, &wanted.user).cloned())?;
+    let user = ctx.setup.state.read(|r| named(&r.state, &wanted.user).cloned())?;
+    let but_disabled = if user.is_active() { "" } else { ", but the account is disabled" };
+    let User { id, name, .. } = user;
     let revoke = |device: Option<&str>| {
         let devices = ctx.setup.state.read(|r| selected_devices(&r.state, id, device))?;
         let text = match devices.as_slice() {
+            [] => "has no valid device".to_owned(),
             [one] => format!("is logged out on the device {one}"),
             all => format!("is logged out on {} devices", all.len()),
         };
@@ -125,27 +131,34 @@ async fn execute(ctx: &ServerContext, wanted: UserRequest) -> Result<Value, Admi
         Order::Delete {} => (UserAction::Delete, "is deleted, and the name is free".into()),
         Order::Rename { name: new } => {
             let new = new_name(&new)?;
-            let text = format!("is now called {new}, and must log in with that name");
+            let text = match new == name {
+                true => "has this name".to_owned(),
+                false => format!("is now called {new}, and must log in with that name"),
+            };
             (UserAction::Rename(new.to_string()), text)
         }
         Order::ResetPassword { password, keep_devices } => {
             set_password(ctx, id, password, keep_devices).await?;
             let devices = if keep_devices { "stay logged in" } else { "are logged out" };
-            return Ok(
-                json!({ "text": format!("{name} has a new password; all devices {devices}") }),
-            );
+            let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
+            return Ok(json!({ "text": text }));
         }
         Order::Revoke { device } => revoke(Some(&device))?,
         Order::RevokeAll {} => revoke(None)?,
         Order::Operator { on } => {
-            let text = if on { "is an operator" } else { "is not an operator" };
-            (UserAction::SetOperator(on), text.into())
+            let text = match on {
+                true => format!("is an operator{but_disabled}"),
+                false => "is not an operator".to_owned(),
+            };
+            (UserAction::SetOperator(on), text)
         }
         Order::Erase { after } => return user_messages::erase(ctx, id, after.as_deref()).await,
         Order::Export { after } => return user_messages::export(ctx, id, after.as_deref()).await,
     };
-    change(ctx, id, action).await?;
-    Ok(json!({ "text": format!("{name} {text}") }))
+    let order = ChangeUser { user: id, version: version(ctx, id), action };
+    let is_unchanged = ctx.setup.state.read(|r| r.state.user_change_outcome(&order)).is_some();
+    change(ctx, id, order.action).await?;
+    Ok(json!({ "text": noting_no_change(format!("{name} {text}"), is_unchanged) }))
 }
 
 /// Finds a local user by name, ignoring case.
@@ -184,7 +197,9 @@ fn selected_devices(
     let hint = format!("`rustchat user devices {name}` shows the IDs");
     match meant.len() {
         1 => Ok(meant),
-        0 => Err(AdminError::missing(format!("{name} has no valid device '{typed}'; {hint}"))),
+        0 => Err(AdminError::missing(format!(
+            "{name} has no valid device with this label or ID; {hint}"
+        ))),
         n => Err(AdminError::malformed(format!("'{typed}' matches {n} devices; {hint}"))),
     }
 }

@@ -5,10 +5,12 @@ use super::keys;
 use super::model::{Chat, Model};
 use super::update::Effect;
 use crate::chat::ids::UserId;
+use crate::units;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
-/// How long `/mute` lasts if no time is given, in milliseconds.
-const MUTED_MS: u64 = 3_600_000;
+/// How long `/mute` lasts if no time is given.
+const MUTED: Duration = Duration::from_secs(3600);
 /// The expiry time of a permanent mute.
 const NEVER_EXPIRES: u64 = u64::MAX;
 
@@ -23,16 +25,13 @@ pub(crate) struct UnreadAgain {
 
 pub(super) fn mute(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
     let now_ms = model.now_ms;
-    let until_ms = match rest {
-        "off" => 0,
-        "" => now_ms.saturating_add(MUTED_MS),
-        text => {
-            let time = time_ms(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?;
-            now_ms.saturating_add(time)
-        }
+    let time = match rest {
+        "off" => return set_muted(model, 0, ""),
+        "" => MUTED,
+        text => mute_time(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?,
     };
-    let length = if rest.is_empty() { "1h" } else { rest };
-    set_muted(model, until_ms, &format!("is muted for {length}"))
+    let until_ms = now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+    set_muted(model, until_ms, &format!("is muted for {}", units::in_words(time)))
 }
 
 /// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
@@ -71,16 +70,8 @@ pub(super) fn expire(model: &mut Model) {
 }
 
 /// Reads a time such as `30m`, `1h` or `2d`.
-fn time_ms(text: &str) -> Option<u64> {
-    let unit = text.chars().next_back()?;
-    let minutes = match unit {
-        'm' => 1,
-        'h' => 60,
-        'd' => 24 * 60,
-        _ => return None,
-    };
-    let count: u64 = text.strip_suffix(unit)?.parse().ok().filter(|count: &u64| *count > 0)?;
-    count.checked_mul(minutes * 60_000)
+fn mute_time(text: &str) -> Option<Duration> {
+    units::duration_with_unit(text).filter(|time| !time.is_zero())
 }
 
 /// Marks the last messages as unread, and closes the conversation.
@@ -124,11 +115,10 @@ mod tests {
 
     #[test]
     fn times_have_a_unit() {
-        assert_eq!(time_ms("30m"), Some(1_800_000));
-        assert_eq!(time_ms("1h"), Some(MUTED_MS));
-        assert_eq!(time_ms("2d"), Some(48 * MUTED_MS));
-        for bad in ["", "h", "0h", "1", "-1h", "1w", "1hé", "99999999999999999999d"] {
-            assert_eq!(time_ms(bad), None, "{bad}");
+        assert_eq!(mute_time("30m"), Some(MUTED / 2));
+        assert_eq!(mute_time("1w"), Some(7 * 24 * MUTED));
+        for bad in ["", "h", "0h", "1", "-1h", "1hé", "99999999999999999999d"] {
+            assert_eq!(mute_time(bad), None, "{bad}");
         }
     }
 }
