@@ -116,6 +116,15 @@ impl Node {
         able.map(|hello| (hello.node_id, hello.raft_id)).collect()
     }
 
+    /// Node IDs of the connected servers that ask to be admitted with a new data directory.
+    #[must_use]
+    pub(crate) fn awaiting_admission(&self) -> Vec<u32> {
+        let Some(mesh) = self.inner.ctx.mesh() else { return Vec::new() };
+        let peers = mesh.peers();
+        let peers = peers.borrow();
+        peers.values().filter(|hello| hello.rejoin).map(|hello| hello.node_id).collect()
+    }
+
     /// This node's Raft ID. It changes when the node is admitted with a new data directory.
     #[must_use]
     pub(crate) fn raft_id(&self) -> u64 {

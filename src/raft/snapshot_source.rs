@@ -4,6 +4,7 @@
 use super::context::node_id_of;
 use super::leader_transfer;
 use super::node::Node;
+use crate::chat::ids::ConversationId;
 use crate::limits;
 use crate::store::{HistoryPin, Store, StoreError};
 use crate::wire::peer::export::ExportPlace;
@@ -33,12 +34,36 @@ pub(crate) struct OutgoingSnapshot {
     pub history: Box<dyn HistoryPages>,
 }
 
+/// How far the receiver of a snapshot has applied the log.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ReceiverPosition {
+    pub applied: u64,
+    /// Whether its hash there equals this node's. `None` if it has applied nothing, or if this node
+    /// has skipped that entry with a snapshot.
+    pub has_same_hash: Option<bool>,
+}
+
+impl ReceiverPosition {
+    /// The end of the receiver's history.
+    pub(crate) const fn end(self) -> ExportPlace {
+        (self.applied, ConversationId(u64::MAX))
+    }
+
+    /// The same, if its history is known to equal this node's.
+    pub(crate) fn verified_end(self) -> Option<ExportPlace> {
+        (self.has_same_hash == Some(true)).then_some(self.end())
+    }
+}
+
 /// History up to a checkpoint, in the order of [`Store::export`].
 #[async_trait]
 pub(crate) trait HistoryPages: Send {
-    /// Called first. The receiver has applied the log up to `applied`, and needs the rows that
-    /// follow `after`.
-    async fn start(&mut self, applied: u64, after: Option<ExportPlace>) -> Result<(), SourceError>;
+    /// Called first. Returns the place after which the pages begin; `None` if they replace all of
+    /// the receiver's history.
+    async fn start(
+        &mut self,
+        receiver: ReceiverPosition,
+    ) -> Result<Option<ExportPlace>, SourceError>;
 
     /// The next page; `None` after the last.
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError>;
@@ -60,9 +85,12 @@ impl StoredHistory {
 
 #[async_trait]
 impl HistoryPages for StoredHistory {
-    async fn start(&mut self, _: u64, after: Option<ExportPlace>) -> Result<(), SourceError> {
-        self.after = after;
-        Ok(())
+    async fn start(
+        &mut self,
+        receiver: ReceiverPosition,
+    ) -> Result<Option<ExportPlace>, SourceError> {
+        self.after = receiver.verified_end();
+        Ok(self.after)
     }
 
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {

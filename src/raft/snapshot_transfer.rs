@@ -4,11 +4,12 @@
 
 use super::context::{NodeContext, node_id_of};
 use super::peers::Mesh;
-use super::snapshot_source::{HistoryPages, OutgoingSnapshot, SourceError, StoredHistory};
+use super::snapshot_source::{
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, StoredHistory,
+};
 use super::state_machine::{Snapshot, SnapshotData, stored_membership};
 use super::stop::StopSignal;
 use super::type_config::{self, RaftVote, plain_vote};
-use crate::chat::ids::ConversationId;
 use crate::limits;
 use crate::store::{Store, StoreError};
 use crate::wire::peer::MessageKind;
@@ -139,9 +140,11 @@ impl SnapshotPages {
             Some(above) => store.hash_at(above).await?,
             None => None,
         };
-        let same = wanted.above.filter(|_| ours == Some(wanted.hash));
-        let after = same.map(|above| (above, ConversationId(u64::MAX)));
-        history.start(wanted.above.unwrap_or(0), after).await?;
+        let receiver = ReceiverPosition {
+            applied: wanted.above.unwrap_or(0),
+            has_same_hash: ours.map(|ours| ours == wanted.hash),
+        };
+        let after = history.start(receiver).await?;
         Ok(Self {
             session: wanted.session,
             number: 0,

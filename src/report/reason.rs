@@ -16,6 +16,8 @@ pub(crate) enum Reason {
     NoLeader,
     /// All holders of a part of the history are down.
     HistoryUnreachable,
+    /// The running holders of a part of the history have not caught up.
+    HistoryBehind,
     /// A voter does not answer.
     VoterDown,
     /// The node belongs to another cluster than the others.
@@ -65,13 +67,14 @@ pub(crate) enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub(crate) const ALL: [Self; 28] = [
+    pub(crate) const ALL: [Self; 29] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
         Self::NoQuorum,
         Self::NoLeader,
         Self::HistoryUnreachable,
+        Self::HistoryBehind,
         Self::VoterDown,
         Self::ClusterMismatch,
         Self::GenerationMismatch,
@@ -106,6 +109,7 @@ impl Reason {
             Self::NoQuorum => "no_quorum",
             Self::NoLeader => "no_leader",
             Self::HistoryUnreachable => "history_unreachable",
+            Self::HistoryBehind => "history_behind",
             Self::VoterDown => "voter_down",
             Self::ClusterMismatch => "cluster_mismatch",
             Self::GenerationMismatch => "generation_mismatch",
@@ -140,7 +144,10 @@ impl Reason {
             Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
             Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
             Self::NoLeader => "new messages wait until a leader is elected",
-            Self::HistoryUnreachable => "some history cannot be read: start the missing servers",
+            Self::HistoryUnreachable => {
+                "some history cannot be read: start or reconnect its holders"
+            }
+            Self::HistoryBehind => "some history cannot be read until its holder has caught up",
             Self::VoterDown => "start it, or find out why it cannot be reached",
             Self::ClusterMismatch => "compare cluster_id in nodes.conf and the data directories",
             Self::GenerationMismatch => "it missed a recovery: start it with --rejoin",

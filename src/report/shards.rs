@@ -3,7 +3,7 @@
 use super::NodeReport;
 use super::reason::Reason;
 use super::space::size;
-use crate::chat::shards::SLOTS;
+use crate::chat::shards::{SLOTS, Slots};
 use crate::wire::code::Role;
 use crate::wire::shard_status::{self, HolderView, ShardStatus};
 use crate::wire::statement::Status;
@@ -33,8 +33,59 @@ pub(crate) fn is_settled(rows: &[NodeReport]) -> bool {
 
 /// The reasons of the whole cluster.
 pub(super) fn reasons(shards: &ShardStatus) -> impl Iterator<Item = Reason> {
-    let unreachable = (!shards.unreachable().is_empty()).then_some(Reason::HistoryUnreachable);
-    unreachable.into_iter().chain((shards.missing_copies() > 0).then_some(Reason::CopiesMissing))
+    let behind = only_behind(shards);
+    let reasons = [
+        (!(shards.unreachable() - behind).is_empty()).then_some(Reason::HistoryUnreachable),
+        (!behind.is_empty()).then_some(Reason::HistoryBehind),
+        (shards.missing_copies() > 0).then_some(Reason::CopiesMissing),
+    ];
+    reasons.into_iter().flatten()
+}
+
+/// The slots that cannot be read although a holder is up, because it has not caught up.
+fn only_behind(shards: &ShardStatus) -> Slots {
+    shards.unreachable() & shards.up().fold(Slots::NONE, |held, server| held | server.held)
+}
+
+/// Whether a server runs, although the one whose view counts has no connection to it.
+fn is_cut_off(rows: &[NodeReport], server: &HolderView) -> bool {
+    !server.is_up && reporting(rows).any(|(status, _)| status.raft_id == server.raft_id)
+}
+
+fn names<'a>(servers: impl Iterator<Item = &'a HolderView>) -> String {
+    servers.map(|server| format!("n{}", server.node_id)).collect::<Vec<_>>().join(", ")
+}
+
+/// Says why some history cannot be read, and what helps.
+fn unreadable(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
+    let holders = |slots: Slots| by_node_id(shards).filter(move |s| !(s.held & slots).is_empty());
+    let behind = only_behind(shards);
+    let unreachable = shards.unreachable() - behind;
+    let mut notes = Vec::new();
+    if let count @ 1.. = unreachable.len() {
+        let state = match holders(unreachable).any(|server| is_cut_off(rows, server)) {
+            true => "down or cut off from the leader",
+            false => "down",
+        };
+        notes.push(format!(
+            "unreachable: {count} of {SLOTS} slots are only on servers that are {state}"
+        ));
+    }
+    if let count @ 1.. = behind.len() {
+        let lagging = names(holders(behind).filter(|server| server.is_up));
+        let down = names(by_node_id(shards).filter(|server| !server.is_up));
+        let advice = match down.is_empty() {
+            true => "if this lasts, the leader's log says why".to_owned(),
+            false => format!(
+                "it may need the log or the history of {down}: start, remove or rejoin them"
+            ),
+        };
+        notes.push(format!(
+            "behind: {count} of {SLOTS} slots cannot be read until a holder ({lagging}) has caught \
+             up; {advice}"
+        ));
+    }
+    notes
 }
 
 /// Always false if only one copy is needed, because a last copy is no fault then.
@@ -70,13 +121,8 @@ pub(crate) fn headline(shards: &ShardStatus) -> String {
 
 /// One line for a rebalancing in progress, and one for each problem.
 pub(crate) fn notes(rows: &[NodeReport]) -> Vec<String> {
-    let mut notes = Vec::new();
-    let Some(shards) = newest(rows) else { return notes };
-    if let count @ 1.. = shards.unreachable().len() {
-        notes.push(format!(
-            "unreachable: {count} of {SLOTS} slots are only on servers that are down"
-        ));
-    }
+    let Some(shards) = newest(rows) else { return Vec::new() };
+    let mut notes = unreadable(rows, shards);
     if let count @ 1.. = shards.slots_to_copy() {
         let (bytes, percent) = (size(shards.bytes_to_copy()), (shards.progress() * 100.0).floor());
         notes.push(format!("moving: {percent} % in place; slots left to copy: {count} ({bytes})"));
@@ -90,8 +136,10 @@ pub(crate) fn notes(rows: &[NodeReport]) -> Vec<String> {
     for node_id in awaited {
         let keepers = reporting(rows).filter(|(_, own)| own.log_held_for == Some(node_id));
         let names = keepers.map(|(s, _)| format!("n{}", s.seat)).collect::<Vec<_>>().join(", ");
+        let is_up = shards.server(node_id).is_some_and(|server| server.is_up);
+        let returns = if is_up { "has caught up" } else { "is back" };
         notes.push(format!(
-            "log: grows on {names} until n{node_id} is back or others have its slots"
+            "log: grows on {names} until n{node_id} {returns} or others have its slots"
         ));
     }
     if copies_differ(rows) {
@@ -118,7 +166,7 @@ pub(crate) fn table(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
             size(server.held_bytes),
             size(server.wanted_bytes),
             own.map_or_else(|| "–".to_owned(), |own| size(own.copied_bytes)),
-            note(shards, server),
+            note(rows, shards, server),
         ]
     }));
     super::table::aligned(&cells)
@@ -135,11 +183,12 @@ fn last_copies(shards: &ShardStatus, server: &HolderView) -> u32 {
     if server.is_up { shards.last_copies(server.node_id).len() } else { 0 }
 }
 
-fn note(shards: &ShardStatus, server: &HolderView) -> String {
+fn note(rows: &[NodeReport], shards: &ShardStatus, server: &HolderView) -> String {
     let (last, to_copy) = (last_copies(shards, server), (server.wanted - server.held).len());
     let notes = [
-        (!server.is_up).then(|| "down".to_owned()),
-        server.is_away.then(|| "others take over".to_owned()),
+        (!server.is_up)
+            .then(|| if is_cut_off(rows, server) { "cut off" } else { "down" }.to_owned()),
+        server.is_away.then(|| if server.is_up { "behind" } else { "others take over" }.to_owned()),
         server.is_leaving.then(|| "leaving".to_owned()),
         (last > 0 && shards.needed_copies > 1).then(|| format!("last copy of {last}")),
         (to_copy > 0).then(|| format!("{to_copy} to copy")),

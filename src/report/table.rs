@@ -26,6 +26,7 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     // Problems of the whole cluster, which appear in no node's row.
     let whole = [
         Reason::HistoryUnreachable,
+        Reason::HistoryBehind,
         Reason::CopiesMissing,
         Reason::Flapping,
         Reason::LinkStopped,

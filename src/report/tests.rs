@@ -276,6 +276,23 @@ fn sharded(shards: &ShardStatus) -> Vec<NodeReport> {
 }
 
 #[test]
+fn the_notes_say_why_history_cannot_be_read() {
+    let mut shards = ShardStatus::example(1, &["01", "2", "3"]);
+    shards.servers[2].is_away = true;
+    let notes = |rows: &[NodeReport]| super::shards::notes(rows).join("\n");
+    let text = notes(&sharded(&shards));
+    assert!(text.starts_with("behind: 64 of 256") && !text.contains("start"), "{text}");
+    shards.servers[0].is_up = false;
+    let rows = sharded(&shards);
+    assert!(notes(&rows).contains("128 of 256 slots are only on servers that are down or cut off"));
+    let text = notes(&rows[1..]);
+    assert!(
+        text.contains("that are down\n") && text.contains("the history of n1: start"),
+        "{text}"
+    );
+}
+
+#[test]
 fn the_history_is_settled_only_when_the_plan_is_current_and_carried_out() {
     let is_settled = |shards: &ShardStatus| super::shards::is_settled(&sharded(shards));
     assert!(is_settled(&ShardStatus::example(3, &[])));
@@ -347,6 +364,11 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             rows
         }
         Reason::HistoryUnreachable => sharded(&ShardStatus::example(1, &["0", "1", "2"])),
+        Reason::HistoryBehind => {
+            let mut shards = ShardStatus::example(1, &["01", "2", "3"]);
+            shards.servers[2].is_away = true;
+            sharded(&shards)
+        }
         Reason::LastCopy => sharded(&ShardStatus::example(2, &["0123", "01", "2"])),
         Reason::CopiesMissing => sharded(&ShardStatus::example(3, &["0123", "0123", "2"])),
         Reason::LinkStopped => linked("stopped", "idle"),
@@ -387,6 +409,7 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
                 (reason, other),
                 (Reason::NoQuorum, Reason::VoterDown | Reason::NoLeader)
                     | (Reason::HistoryUnreachable | Reason::LastCopy, Reason::CopiesMissing)
+                    | (Reason::HistoryBehind, Reason::CopiesMissing)
                     | (Reason::ClusterMismatch | Reason::Stray, Reason::VersionSkew)
             );
             let also = judgement.reasons.contains(&other);

@@ -15,7 +15,8 @@ pub(super) fn shard_status(ctx: &ServerContext) -> ShardStatus {
         node_id: node_id_of(server.raft_id),
         capacity: server.capacity,
         is_up: live.contains(&server.raft_id),
-        is_away: server.is_away,
+        is_away: server.is_away
+            || live.contains(&server.raft_id) && ctx.shards.is_behind(server.raft_id),
         is_leaving: server.leaving_until_ms > 0,
         held: server.held,
         wanted: server.wanted,

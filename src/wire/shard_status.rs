@@ -36,7 +36,8 @@ pub struct HolderView {
     pub capacity: u32,
     /// The reporting server is connected to it.
     pub is_up: bool,
-    /// It has been down for so long that others take over its slots.
+    /// It has been down for so long that others take over its slots, or it is up and has not caught
+    /// up.
     pub is_away: bool,
     /// It hands its slots over, to be removed.
     pub is_leaving: bool,

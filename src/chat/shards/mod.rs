@@ -7,18 +7,18 @@ pub use slots::{RANGE_MESSAGES, Slot, Slots, slot_of};
 pub(crate) use slots::{SLOTS, range_of, ranges};
 
 use super::changes::Changes;
-use super::state::{SHARDS_FORMAT, State};
+use super::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT, State};
 
 /// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShardMap {
-    /// Raised by each plan. A command that was made for an earlier plan has no effect.
+    /// Raised by each plan and each loss. A command that was made for an earlier plan has no effect.
     pub version: u64,
     /// The configured number of copies; see [`ShardMap::needed_copies`].
     pub copies: u32,
     /// In order of their Raft IDs. Empty: the history is not sharded, every server has all of it.
     pub servers: Vec<Holder>,
-    /// Slots that have lost all their copies at some point, and may lack older messages.
+    /// Slots that may lack messages, because all copies of these were lost at some point.
     pub incomplete: Slots,
 }
 
@@ -54,6 +54,9 @@ pub enum ShardCommand {
     Collapse { raft_id: u64 },
     /// The messages that these slots had lost were put back from a backup.
     Complete { slots: Slots },
+    /// No server has the messages that the holders of these slots missed while they were down. No
+    /// effect before [`SAFEGUARDS_FORMAT`].
+    Lose { slots: Slots },
 }
 
 impl ShardMap {
@@ -150,6 +153,13 @@ impl ShardMap {
             }
             ShardCommand::Collapse { .. } => {}
             ShardCommand::Complete { slots } => self.incomplete = self.incomplete - slots,
+            ShardCommand::Lose { slots }
+                if self.is_sharded() && !(slots - self.incomplete).is_empty() =>
+            {
+                self.incomplete |= slots;
+                self.version = self.version.wrapping_add(1);
+            }
+            ShardCommand::Lose { .. } => {}
         }
     }
 
@@ -189,7 +199,11 @@ impl State {
     }
 
     pub(super) fn change_shards(&mut self, changes: &mut Changes, command: &ShardCommand) {
-        if self.meta.format >= SHARDS_FORMAT {
+        let since = match command {
+            ShardCommand::Lose { .. } => SAFEGUARDS_FORMAT,
+            _ => SHARDS_FORMAT,
+        };
+        if self.meta.format >= since {
             self.shards.apply(command);
             // The counts do not include the restored messages.
             self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });

@@ -38,7 +38,11 @@ pub(super) fn choose(plans: &[Plan]) -> Result<Choice, Failure> {
     }
     let generation = plans.iter().map(|plan| plan.generation).max().unwrap_or_default();
     let current = |plan: &&Plan| plan.generation == generation;
-    let key = |plan: &Plan| (plan.generation, plan.last, std::cmp::Reverse(plan.raft_id % 1000));
+    let key = |plan: &Plan| {
+        // A merge replays the log for holders that were behind, so the longest one is the best.
+        let log_start = plan.snapshot.filter(|_| plan.history.is_some());
+        (plan.generation, plan.last, std::cmp::Reverse((log_start, plan.raft_id % 1000)))
+    };
     let best = (0..plans.len()).max_by_key(|at| plans.get(*at).map(key)).unwrap_or_default();
     let have: BTreeSet<u64> = plans.iter().filter(current).map(|plan| plan.raft_id).collect();
     let voters = plans.get(best).map(|plan| plan.voters.clone()).unwrap_or_default();
@@ -55,6 +59,7 @@ pub(super) fn choose(plans: &[Plan]) -> Result<Choice, Failure> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::history::{HeldHistory, warnings};
     use super::super::plan::LogPosition;
     use super::*;
 
@@ -95,6 +100,22 @@ mod tests {
         let (one, two) = (plan(1, 1, 3, 9, &[1, 2, 3]), plan(2, 1, 3, 9, &[1, 2, 3]));
         assert_eq!(choose(&[one.clone(), two.clone()]).unwrap().best, 0);
         assert_eq!(choose(&[two, one]).unwrap().best, 1);
+    }
+
+    #[test]
+    fn of_equals_the_one_whose_log_reaches_a_holder_that_is_behind_is_chosen() {
+        let at = |index| Some(LogPosition { term: 3, index });
+        let sharded = |node_id, slots: &[u8], purged, last| Plan {
+            applied: at(last),
+            history: Some(HeldHistory { messages: vec![1; 256], slots: slots.to_vec() }),
+            snapshot: at(purged),
+            ..plan(node_id, 1, 3, last, &[1, 2, 3, 4, 5, 6, 7])
+        };
+        let plans = [sharded(1, &[], 70, 90), sharded(2, &[], 30, 90), sharded(3, &[5], 10, 40)];
+        assert_eq!(choose(&plans).unwrap().best, 1);
+        let warns =
+            |best| warnings(&plans, best).iter().any(|text| text.contains("further behind"));
+        assert!(warns(&plans[0]) && !warns(&plans[1]));
     }
 
     #[test]

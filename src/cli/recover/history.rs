@@ -64,6 +64,14 @@ pub(super) fn lost(plans: &[Plan], best: &Plan) -> Slots {
     donors(plans, best).into_iter().fold(!held(best), |lost, plan| lost - held(plan))
 }
 
+/// The slots whose holders are all further behind than the log of `best` reaches.
+fn out_of_reach(plans: &[Plan], best: &Plan) -> Slots {
+    let reached = donors(plans, best)
+        .into_iter()
+        .filter(|plan| plan.commit.max(plan.applied) >= best.snapshot);
+    reached.fold(!held(best) - lost(plans, best), |slots, plan| slots - held(plan))
+}
+
 pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
     let Some(history) = &best.history else { return Vec::new() };
     let (mut all, lost) = (Vec::new(), lost(plans, best));
@@ -73,6 +81,15 @@ pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
             "{} are only on the other remaining servers: merge their backups before any of them \
              joins",
             history.describe(elsewhere)
+        ));
+    }
+    let behind = out_of_reach(plans, best);
+    if !behind.is_empty() {
+        all.push(format!(
+            "{} are only on servers that are further behind than the log of server {} reaches: \
+             their newest messages are lost unless you merge a newer backup",
+            history.describe(behind),
+            best.id
         ));
     }
     if !lost.is_empty() {

@@ -9,7 +9,7 @@ use crate::chat::state::State as Chat;
 use crate::report::space::size;
 use crate::server::context::ServerContext;
 use crate::server::shard_status::shard_status;
-use crate::server::shards::is_first_plan_due;
+use crate::server::shards::{Shortfall, is_first_plan_due};
 use crate::wire::shard_status::{HolderView, ShardStatus};
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,8 @@ use std::time::{Duration, Instant};
 const LEASE_MS: u64 = 3 * 60 * 1000;
 /// One request waits this long for the copies, and then answers with the progress.
 const WAIT: Duration = Duration::from_secs(10);
+/// A refusal is checked again for this long, because the other servers' reports lag.
+const REPORT_LAG: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug, PartialEq, Eq)]
@@ -29,17 +31,21 @@ pub(super) enum HandOver {
 }
 
 /// What would happen to the history before the server is removed, if anything.
-pub(super) fn preview(
+pub(super) async fn preview(
     ctx: &ServerContext,
     node_id: u32,
     accept_loss: bool,
 ) -> Result<Option<String>, AdminError> {
-    let shards = shard_status(ctx);
-    let pending =
-        pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id))?.len();
-    Ok(match (endangered(&shards, node_id).len(), pending) {
-        (0, 0) => None,
-        (0, _) => Some(format!("it first hands over {pending} of {SLOTS} slots of the history")),
+    let (shards, pending) = check(ctx, node_id, accept_loss).await?;
+    Ok(match (endangered(&shards, node_id).len(), pending.len()) {
+        (0, 0) => {
+            ctx.shards.shortfall(node_id, Slots::ALL, &[]).map(|Shortfall { holder, .. }| {
+                format!("the messages that server {holder} has missed may be lost")
+            })
+        }
+        (0, pending) => {
+            Some(format!("it first hands over {pending} of {SLOTS} slots of the history"))
+        }
         (lost, _) => Some(format!("up to {lost} of {SLOTS} slots of the history are lost")),
     })
 }
@@ -55,8 +61,7 @@ pub(super) async fn advance(
         // A first plan could give the server copies that the others then drop.
         let is_up = ctx.node.live().into_iter().any(|id| crate::raft::node_id_of(id) == node_id);
         let awaits_plan = is_up && is_first_plan_due(ctx).await;
-        let shards = shard_status(ctx);
-        let pending = pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id))?;
+        let (shards, pending) = check(ctx, node_id, accept_loss).await?;
         // Renewed even if nothing is pending: no later plan or removal may rely on this server.
         if let Some(own) = shards.server(node_id).filter(|own| own.is_up && !is_renewed) {
             lease(ctx, own.raft_id, ctx.node.now_ms() + LEASE_MS).await?;
@@ -69,6 +74,64 @@ pub(super) async fn advance(
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
+}
+
+/// The placement and the [`pending_slots`], unless the removal is refused.
+async fn check(
+    ctx: &ServerContext,
+    node_id: u32,
+    accept_loss: bool,
+) -> Result<(ShardStatus, Slots), AdminError> {
+    let end = Instant::now() + REPORT_LAG;
+    loop {
+        let shards = shard_status(ctx);
+        let mut pending =
+            pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id));
+        if let (Ok(slots), false) = (&pending, accept_loss) {
+            // The slots that a running server hands over are checked once they have moved.
+            let is_up = shards.server(node_id).is_some_and(|own| own.is_up);
+            let slots = if is_up { !*slots } else { Slots::ALL };
+            if let Some(shortfall) = ctx.shards.shortfall(node_id, slots, &[]) {
+                pending = Err(backlog_refusal(node_id, is_up, shortfall));
+            }
+        }
+        // A server that only seems to be down must cause neither a refusal nor a removal without a
+        // hand-over.
+        let is_refused = pending.is_err();
+        let matters = |server: &&HolderView| is_refused || server.node_id == node_id;
+        if let Some(refusal) =
+            shards.servers.iter().filter(matters).find_map(|one| cut_off(ctx, one))
+        {
+            pending = Err(refusal);
+        }
+        if pending.is_ok() || Instant::now() >= end {
+            return pending.map(|pending| (shards, pending));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn backlog_refusal(node_id: u32, is_up: bool, shortfall: Shortfall) -> AdminError {
+    let Shortfall { holder, copies, needed } = shortfall;
+    let (has, start) = match is_up {
+        true => ("has", format!("server {holder}")),
+        false => ("is down and may have", format!("servers {node_id} and {holder}")),
+    };
+    AdminError::refused(format!(
+        "server {node_id} {has} messages that server {holder}, which holds their slots, has missed; \
+         without it, {copies} of {needed} needed copies are left: start {start} and run `rustchat \
+         status --wait settled`; to risk losing these messages permanently, add --accept-loss"
+    ))
+}
+
+/// The refusal if a server answers others, but is not connected to this one.
+fn cut_off(ctx: &ServerContext, server: &HolderView) -> Option<AdminError> {
+    let other = ctx.shards.reached_by(server.raft_id).filter(|_| !server.is_up)?;
+    Some(AdminError::refused(format!(
+        "server {} runs, but cannot be reached from this server ({}): check the network, or send \
+         the command to server {other}, which reaches it",
+        server.node_id, ctx.setup.node_id
+    )))
 }
 
 async fn lease(ctx: &ServerContext, raft_id: u64, until_ms: u64) -> Result<(), AdminError> {
@@ -94,14 +157,47 @@ fn held<'a>(servers: impl Iterator<Item = &'a HolderView>) -> Slots {
     servers.fold(Slots::NONE, |held, server| held | server.held)
 }
 
+/// The refusal of a drain, if history cannot be read once this server and the `drained` ones stop.
+pub(super) async fn drain_refusal(
+    ctx: &ServerContext,
+    node_id: u32,
+    drained: &[u32],
+) -> Option<AdminError> {
+    let last = last_copies(ctx, node_id, drained).await.len();
+    let shards = shard_status(ctx);
+    let text = if last > 0 {
+        let advice = match shards.needed_copies {
+            1 => "raise `copies` or the `capacity` of another server",
+            _ => "start or undrain the other servers",
+        };
+        format!(
+            "server {node_id} has the last live copy of {last} of {SLOTS} slots of the history, \
+             which nobody can read while it is stopped: {advice} and run `rustchat status --wait \
+             settled`, or add --force"
+        )
+    } else {
+        shards.server(node_id).filter(|own| own.is_up)?;
+        let shortfall = ctx.shards.shortfall(node_id, Slots::ALL, drained);
+        let holder = shortfall.filter(|shortfall| shortfall.copies == 0)?.holder;
+        format!(
+            "server {node_id} has the last live copy of messages that server {holder} has missed \
+             and needs to catch up: start server {holder} and run `rustchat status --wait \
+             settled`, or add --force"
+        )
+    };
+    let cut_off = shards.servers.iter().find_map(|server| cut_off(ctx, server));
+    Some(cut_off.unwrap_or_else(|| AdminError::refused(text)))
+}
+
 /// The slots that nobody can read once this server and the `drained` ones stop. Holders that lag
 /// get a while to catch up.
-pub(super) async fn last_copies(ctx: &ServerContext, node_id: u32, drained: &[u32]) -> Slots {
+async fn last_copies(ctx: &ServerContext, node_id: u32, drained: &[u32]) -> Slots {
     let end = Instant::now() + WAIT;
     loop {
         let mut shards = shard_status(ctx);
         shards.servers.retain(|server| !drained.contains(&server.node_id));
-        let is_hopeless = !shards.last_copies(node_id).is_empty();
+        let others = held(shards.up().filter(|server| server.node_id != node_id));
+        let is_hopeless = !(shards.last_copies(node_id) - others).is_empty();
         shards.servers.retain(|one| one.node_id == node_id || ctx.shards.is_current(one.raft_id));
         let last = shards.last_copies(node_id);
         if last.is_empty() || is_hopeless || Instant::now() >= end {
@@ -120,9 +216,9 @@ fn pending_slots(
 ) -> Result<Slots, AdminError> {
     if let (count @ 1.., false) = (endangered(shards, node_id).len(), accept_loss) {
         return Err(AdminError::refused(format!(
-            "server {node_id} is down and holds {count} of {SLOTS} slots of the history of which no \
-             running server has a copy: start it, or another server that holds them; to lose these \
-             messages permanently, add --accept-loss"
+            "server {node_id} is down or cut off, and holds {count} of {SLOTS} slots of the history \
+             of which no reachable server has a copy: start it, or another server that holds them; \
+             to lose these messages permanently, add --accept-loss"
         )));
     }
     let Some(own) = shards.server(node_id).filter(|own| own.is_up) else {
@@ -164,8 +260,10 @@ fn progress(shards: &ShardStatus, node_id: u32, pending: Slots) -> String {
     );
     let blocks = |server: &&HolderView| !server.is_up && !(server.wanted & pending).is_empty();
     if let Some(HolderView { node_id, .. }) = shards.servers.iter().find(blocks) {
-        text +=
-            &format!("; server {node_id} is down: start it, remove it, or wait for repair_after");
+        text += &format!(
+            "; server {node_id} cannot be reached from this server: start it, remove it, or wait \
+             for repair_after"
+        );
     }
     text
 }

@@ -4,12 +4,10 @@ use super::caller::Operator;
 use super::hand_over::{self, HandOver};
 use super::reply::{AdminError, AnswerText, answer, document};
 use super::state::AdminState;
-use crate::chat::shards::SLOTS;
 use crate::client::survey::ask_all;
 use crate::limits;
 use crate::report::NodeReport;
 use crate::server::context::ServerContext;
-use crate::server::shard_status::shard_status;
 use crate::wire::code::Role;
 use crate::wire::raft::{Member, Order, OrderAnswer, Ordered};
 use crate::wire::statement::MemberView;
@@ -35,7 +33,7 @@ pub(super) struct OrderRequest {
     /// Drain a server that has the last live copy of some history.
     #[serde(default)]
     force: bool,
-    /// Remove a server that is down although it has the last copy of some history.
+    /// Remove a server although some history may be lost with it.
     #[serde(default)]
     accept_loss: bool,
 }
@@ -136,19 +134,11 @@ async fn drain(
     }
     let drained: Vec<u32> = others.iter().filter(|s| s.draining).map(|s| s.seat).collect();
     if !wanted.force
-        && let last @ 1.. = hand_over::last_copies(ctx, node_id, &drained).await.len()
+        && let Some(refusal) = hand_over::drain_refusal(ctx, node_id, &drained).await
     {
         // Refusals that --force does not lift come first.
         send(ctx, Order::Drain(node_id, true), true).await?;
-        let advice = match shard_status(ctx).needed_copies {
-            1 => "raise `copies` or the `capacity` of another server",
-            _ => "start or undrain the other servers",
-        };
-        return Err(AdminError::refused(format!(
-            "server {node_id} has the last live copy of {last} of {SLOTS} slots of the history, \
-             which nobody can read while it is stopped: {advice} and run `rustchat status --wait \
-             settled`, or add --force"
-        )));
+        return Err(refusal);
     }
     Ok(done(&send(ctx, Order::Drain(node_id, true), wanted.dry_run).await?))
 }
@@ -161,7 +151,7 @@ async fn remove(
     // No history moves for a removal that would be refused.
     let outlook = send(ctx, Order::Remove(node_id), true).await?;
     if wanted.dry_run {
-        let history = hand_over::preview(ctx, node_id, wanted.accept_loss)?;
+        let history = hand_over::preview(ctx, node_id, wanted.accept_loss).await?;
         return Ok(done(&history.map(|more| format!("{outlook}; {more}")).unwrap_or(outlook)));
     }
     if ctx.node.read_barrier().await.is_err() {

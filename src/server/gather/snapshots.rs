@@ -1,13 +1,16 @@
 //! Gathers the history for a snapshot: the receiver's slots, from whichever servers hold them.
 
 use super::{GatherError, Holder, Merger, Pinned, View};
-use crate::chat::shards::{ShardMap, Slots};
-use crate::raft::snapshot_source::{HistoryPages, OutgoingSnapshot, SnapshotSource, SourceError};
+use crate::chat::shards::Slots;
+use crate::raft::snapshot_source::{
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError,
+};
 use crate::server::context::ServerContext;
-use crate::server::shards;
+use crate::server::shards::{self, CatchUp};
 use crate::store::record::Row;
 use crate::wire::peer::export::ExportPlace;
 use async_trait::async_trait;
+use rand::seq::IteratorRandom as _;
 use std::sync::Weak;
 
 /// Weak, because the context owns the node that owns this.
@@ -15,9 +18,12 @@ pub(super) struct Snapshots(pub Weak<ServerContext>);
 
 struct GatheredHistory {
     ctx: Weak<ServerContext>,
-    merger: Merger<Pinned>,
-    /// Slots that were lost, and that the receiver alone has taken over.
-    inherited: Slots,
+    /// The receiver's Raft ID, and the slots that it keeps.
+    target: u64,
+    slots: Slots,
+    /// Becomes the merger at the start.
+    pinned: Option<Pinned>,
+    merger: Option<Merger<Pinned>>,
 }
 
 fn stopped() -> SourceError {
@@ -38,44 +44,74 @@ impl SnapshotSource for Snapshots {
         history.except = Some(target);
         let history = Box::new(GatheredHistory {
             ctx: self.0.clone(),
-            merger: Merger::new(history, shards.kept_by(target)),
-            inherited: inherited(&shards, target),
+            target,
+            slots: shards.kept_by(target),
+            pinned: Some(history),
+            merger: None,
         });
         Ok(OutgoingSnapshot { checkpoint, state, history })
     }
 }
 
-fn inherited(shards: &ShardMap, target: u64) -> Slots {
-    let others = shards.servers.iter().filter(|server| server.raft_id != target);
-    others.fold(shards.incomplete, |slots, server| slots - server.held)
+/// Transfers leadership to one of these servers.
+async fn yield_to(ctx: &ServerContext, node_ids: Vec<u32>) -> SourceError {
+    // Chosen at random, since a particular one may be unable to lead.
+    let chosen = node_ids.into_iter().choose(&mut rand::rng());
+    if let Some(node_id) = chosen {
+        tracing::info!(
+            seat = node_id,
+            "transferring leadership to the server whose log a member needs"
+        );
+        ctx.node.yield_to(node_id).await;
+    }
+    SourceError::NotNow("it catches up from the log of another server".into())
 }
 
 #[async_trait]
 impl HistoryPages for GatheredHistory {
-    async fn start(&mut self, applied: u64, after: Option<ExportPlace>) -> Result<(), SourceError> {
-        let missing = self.merger.start(after).await?;
-        if missing.is_empty() {
-            return Ok(());
+    async fn start(
+        &mut self,
+        receiver: ReceiverPosition,
+    ) -> Result<Option<ExportPlace>, SourceError> {
+        let (ctx, mut pinned) = self.ctx.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
+        let gaps = match shards::catch_up(&ctx, self.target, receiver.applied) {
+            CatchUp::Snapshot(gaps) => gaps,
+            CatchUp::FromLog(node_ids) => return Err(yield_to(&ctx, node_ids).await),
+            CatchUp::WaitFor(node_id) => {
+                return Err(SourceError::NotNow(format!(
+                    "server {node_id} may have the log or the history that it needs: start, \
+                     promote or remove that server, or let it rejoin"
+                )));
+            }
+        };
+        let mut after = receiver.verified_end();
+        if !gaps.lost.is_empty() {
+            if receiver.has_same_hash == Some(false) {
+                return Err(SourceError::NotNow(
+                    "its state has diverged, and no other server has its history: back it up, \
+                     then remove it"
+                        .into(),
+                ));
+            }
+            // The receiver has the only copy of the earlier messages, so it must keep its history.
+            after = (receiver.applied > 0).then_some(receiver.end());
+            if !shards::record_loss(&ctx, gaps.lost, self.target).await {
+                return Err(SourceError::NotNow(
+                    "no server has the messages that it missed; it catches up without them once \
+                     all servers are up and have this version"
+                        .into(),
+                ));
+            }
         }
-        let ctx = self.ctx.upgrade().ok_or_else(stopped)?;
-        if let Some(node_id) = shards::server_with_log(&ctx, applied) {
-            tracing::info!(
-                seat = node_id,
-                "transferring leadership to the server whose log a member needs"
-            );
-            ctx.node.yield_to(node_id).await;
-        } else if after.is_some()
-            && (missing - self.inherited).is_empty()
-            && ctx.status().peers.iter().all(|peer| peer.live)
-        {
-            // No server has these rows, so waiting does not help. The receiver keeps its own.
-            return Ok(());
-        }
-        Err(GatherError::NoHolder(missing).into())
+        pinned.partial = gaps.partial;
+        let merger =
+            self.merger.insert(Merger::new(pinned, self.slots - (gaps.lost - gaps.partial)));
+        let missing = merger.start(after).await? - gaps.lost;
+        if missing.is_empty() { Ok(after) } else { Err(GatherError::NoHolder(missing).into()) }
     }
 
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {
-        Ok(self.merger.next().await?)
+        Ok(self.merger.as_mut().ok_or_else(stopped)?.next().await?)
     }
 }
 

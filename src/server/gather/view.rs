@@ -36,6 +36,8 @@ pub(crate) struct Pinned {
     removed: u64,
     /// Raft ID of a server that is known to be behind.
     pub(super) except: Option<u64>,
+    /// See [`ExportRange::partial`].
+    pub(super) partial: Slots,
     _pin: HistoryPin,
     _renewals: DropGuard,
 }
@@ -59,7 +61,16 @@ impl View {
             }
         }
         let (removed, shards) = (removed(&part), part.shards().clone());
-        let history = Pinned { own, lease, upto, removed, except: None, _pin, _renewals };
+        let history = Pinned {
+            own,
+            lease,
+            upto,
+            removed,
+            except: None,
+            partial: Slots::NONE,
+            _pin,
+            _renewals,
+        };
         Some(Self { checkpoint, state, shards, history })
     }
 }
@@ -101,7 +112,7 @@ async fn ask(
 
 impl Pinned {
     const fn range(&self, slots: Slots, after: Option<ExportPlace>) -> ExportRange {
-        ExportRange { slots, after, upto: self.upto, removed: self.removed }
+        ExportRange { slots, after, upto: self.upto, removed: self.removed, partial: self.partial }
     }
 }
 

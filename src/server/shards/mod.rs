@@ -4,8 +4,14 @@
 //! rounds: asks the members → survey → how much of the log is kept
 //!                                   → on the leader: planner, rendezvous → Plan, Release
 //! mover:  copies wanted slots → Hold; drops released ones
+//! survey → backlog:  whether a server may stop, leave, or lose its log
+//!        → catch_up: whether a member gets a snapshot, and what is lost then
 //! ```
 
+mod backlog;
+#[cfg(test)]
+mod backlog_tests;
+mod catch_up;
 mod mover;
 mod planner;
 mod rendezvous;
@@ -14,15 +20,19 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
+pub(super) use backlog::Shortfall;
+pub(super) use catch_up::CatchUp;
+
 use super::ShardSettings;
 use super::context::{ServerContext, lock};
 use super::replica::StateReader;
 use crate::chat::command::Command;
-use crate::chat::shards::{SLOTS, ShardCommand, ShardMap, ranges, slot_of};
+use crate::chat::shards::{SLOTS, ShardCommand, ShardMap, Slots, ranges, slot_of};
 use crate::chat::state::{SHARDS_FORMAT, State};
 use crate::raft::node_id_of;
 use crate::wire::log;
-use rand::seq::IteratorRandom as _;
+use backlog::Departure;
+use catch_up::Receiver;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -33,6 +43,8 @@ use tokio::sync::watch;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the slot sizes are cached. Computing them scans all conversations, and blocks apply.
 const SIZES_MAX_AGE: Duration = Duration::from_secs(1);
+/// How long a snapshot waits until the map has recorded what it lacks.
+const RECORD_TIME: Duration = Duration::from_secs(2);
 
 /// This server's part in sharding, for status and metrics.
 pub(crate) struct Shards {
@@ -40,6 +52,8 @@ pub(crate) struct Shards {
     state: StateReader,
     survey: Mutex<Survey>,
     log_held_for: Mutex<Option<u64>>,
+    /// Slots that a snapshot from this server lacks, and that the map does not call incomplete yet.
+    unrecorded_losses: Mutex<Slots>,
     sizes: Mutex<Option<(Instant, Box<[u64; SLOTS]>)>>,
     copied_bytes: AtomicU64,
     /// The log index up to which the store is known to be on disk.
@@ -48,8 +62,16 @@ pub(crate) struct Shards {
 
 impl Shards {
     pub(super) fn new(settings: watch::Receiver<ShardSettings>, state: StateReader) -> Self {
-        let (survey, log_held_for, sizes, copied_bytes, synced) = Default::default();
-        Self { settings, state, survey, log_held_for, sizes, copied_bytes, synced }
+        Self {
+            settings,
+            state,
+            survey: Mutex::default(),
+            log_held_for: Mutex::default(),
+            unrecorded_losses: Mutex::default(),
+            sizes: Mutex::default(),
+            copied_bytes: AtomicU64::default(),
+            synced: AtomicU64::default(),
+        }
     }
 
     pub(crate) fn settings(&self) -> ShardSettings {
@@ -78,6 +100,29 @@ impl Shards {
     /// Whether a member answers, and has applied what this server had a moment ago.
     pub(crate) fn is_current(&self, raft_id: u64) -> bool {
         lock(&self.survey).is_current(raft_id)
+    }
+
+    /// Whether a member lacks so much of the log that its history cannot be read.
+    pub(crate) fn is_behind(&self, raft_id: u64) -> bool {
+        lock(&self.survey).members.get(&raft_id).is_some_and(|member| member.is_behind)
+    }
+
+    /// Node ID of another server that this member answers.
+    pub(crate) fn reached_by(&self, raft_id: u64) -> Option<u32> {
+        lock(&self.survey).members.get(&raft_id)?.reached_by.map(node_id_of)
+    }
+
+    /// What the loss of a server would mean for the messages in these slots that a holder still
+    /// lacks. Copies on the `stopped` servers do not count.
+    pub(crate) fn shortfall(
+        &self,
+        node_id: u32,
+        slots: Slots,
+        stopped: &[u32],
+    ) -> Option<Shortfall> {
+        let map = self.map();
+        let survey = lock(&self.survey);
+        Departure::of(&survey, &map, node_id)?.shortfall(&survey, &map, slots, stopped)
     }
 
     fn map(&self) -> ShardMap {
@@ -123,14 +168,33 @@ pub(super) async fn is_first_plan_due(ctx: &ServerContext) -> bool {
     survey.calls_for_shards(others + 1)
 }
 
-/// Node ID of another running voter whose log has all entries after `index`.
-pub(super) fn server_with_log(ctx: &ServerContext, index: u64) -> Option<u32> {
-    let survey = lock(&ctx.shards.survey);
-    let voters = survey.members.values().filter(|member| member.is_voter && member.is_current);
-    let with_log = voters.filter_map(|voter| voter.answer).filter(|answer| answer.purged <= index);
-    let node_ids = with_log.map(|answer| node_id_of(answer.raft_id));
-    // Chosen at random, since a particular one may be unable to lead.
-    node_ids.filter(|id| *id != ctx.setup.node_id).choose(&mut rand::rng())
+/// How the member with this Raft ID catches up, which has applied the log up to `applied`.
+pub(super) fn catch_up(ctx: &ServerContext, raft_id: u64, applied: u64) -> CatchUp {
+    let (map, emptied) = (ctx.shards.map(), ctx.node.awaiting_admission());
+    let receiver = Receiver { raft_id, applied };
+    catch_up::decide(&lock(&ctx.shards.survey), &map, ctx.node.raft_id(), receiver, &emptied)
+}
+
+/// Has the map record that these slots lack messages. Returns whether `receiver` may get a snapshot
+/// without them: once that is recorded, or if nothing can be committed until it has caught up.
+pub(super) async fn record_loss(ctx: &ServerContext, slots: Slots, receiver: u64) -> bool {
+    let slots = slots & ctx.setup.state.read(|r| slots_with_messages(&r.state));
+    *lock(&ctx.shards.unrecorded_losses) |= slots;
+    let end = Instant::now() + RECORD_TIME;
+    while !(slots - ctx.shards.map().incomplete).is_empty() {
+        if Instant::now() >= end {
+            return !lock(&ctx.shards.survey).has_majority_without(receiver);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    true
+}
+
+fn slots_with_messages(state: &State) -> Slots {
+    let slots = state.histories().flat_map(|(id, last, space)| {
+        ranges((space.removed_upto + 1, last)).map(move |(seq, _)| slot_of(id, seq))
+    });
+    slots.collect()
 }
 
 /// The command may be lost: callers watch the map, and submit it again.

@@ -1,8 +1,8 @@
 //! Decides on the leader which servers hold which slots, and when surplus copies are released.
 //! Sans-IO.
 
-use super::rendezvous;
 use super::survey::{Member, Survey};
+use super::{backlog, rendezvous};
 use crate::chat::shards::{Holder, ShardCommand, ShardMap, Slots};
 use crate::raft::node_id_of;
 use std::time::Duration;
@@ -24,11 +24,12 @@ pub(super) fn next(
     if let Some(stays) = map.servers.iter().find(|s| (1..now_ms).contains(&s.leaving_until_ms)) {
         return Some(ShardCommand::Leave { raft_id: stays.raft_id, until_ms: 0 });
     }
-    let mut servers = servers(map, survey, repair_after);
+    let stranded = backlog::stranded(survey, map);
+    let mut servers = servers(map, survey, repair_after, stranded);
     // A server that is down may have the highest setting.
     let all_answer = servers.iter().all(|server| survey.has_answered(server.raft_id));
     let copies = survey.copies().max(if all_answer { 1 } else { map.copies });
-    let chosen = chosen(&servers);
+    let chosen = chosen(&servers, stranded);
     let version = map.version;
     let is_same = servers == map.servers && copies == map.copies;
     let are_others_idle = servers.iter().all(|one| one.wanted.is_empty() || chosen.contains(one));
@@ -45,7 +46,12 @@ pub(super) fn next(
 }
 
 /// The members that belong in the map, with their current capacity and availability.
-fn servers(map: &ShardMap, survey: &Survey, repair_after: Duration) -> Vec<Holder> {
+fn servers(
+    map: &ShardMap,
+    survey: &Survey,
+    repair_after: Duration,
+    stranded: Slots,
+) -> Vec<Holder> {
     let up = map.servers.iter().filter(|server| survey.has_answered(server.raft_id));
     let orphaned = up.fold(Slots::ALL, |rest, server| rest - server.held - server.wanted);
     let server = |(&raft_id, member): (&u64, &Member)| {
@@ -54,7 +60,8 @@ fn servers(map: &ShardMap, survey: &Survey, repair_after: Duration) -> Vec<Holde
         let before = known.or_else(|| may_join(survey, raft_id, member).then(new))?;
         let is_needed = !(before.wanted & orphaned).is_empty();
         let limit = if is_needed { repair_after.min(STAND_IN_AFTER) } else { repair_after };
-        let is_away = if before.is_away { !member.is_current } else { member.stalled_for > limit };
+        let is_late = member.stalled_for > limit || !(before.held & stranded).is_empty();
+        let is_away = if before.is_away { !member.is_current } else { is_late };
         let capacity = member.answer.map_or(before.capacity, |answer| answer.capacity);
         Some(Holder { capacity, is_away, ..before })
     };
@@ -69,9 +76,13 @@ fn may_join(survey: &Survey, raft_id: u64, member: &Member) -> bool {
     member.answer.is_some() && (member.is_voter || member.is_current) && !has_predecessor
 }
 
-/// The servers that get slots, with fallbacks, because some server must hold the history.
-fn chosen(servers: &[Holder]) -> Vec<Holder> {
-    let rank = |one: &Holder| (one.leaving_until_ms != 0, one.capacity == 0, one.is_away);
+/// The servers that get slots, with fallbacks, because some server must hold the history. New
+/// messages of `stranded` slots need a running server, even one without capacity.
+fn chosen(servers: &[Holder], stranded: Slots) -> Vec<Holder> {
+    let rank = |one: &Holder| {
+        let is_useless = one.is_away && !stranded.is_empty();
+        (one.leaving_until_ms != 0, is_useless, one.capacity == 0, one.is_away)
+    };
     let best = servers.iter().map(rank).min();
     let mut chosen: Vec<Holder> = servers.to_vec();
     chosen.retain(|server| Some(rank(server)) == best);

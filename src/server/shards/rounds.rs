@@ -3,11 +3,11 @@
 use super::survey::Survey;
 use super::{POLL_INTERVAL, planner, submit};
 use crate::chat::shards::{ShardCommand, ShardMap};
-use crate::chat::state::SHARDS_FORMAT;
+use crate::chat::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
 use crate::raft::Topic;
 use crate::server::context::{ServerContext, lock};
 use crate::store::StoreError;
-use crate::wire::peer::progress::Progress;
+use crate::wire::peer::progress::{Progress, ProgressReport};
 use crate::wire::raft::Membership;
 use bytes::Bytes;
 use futures::future::join_all;
@@ -37,7 +37,8 @@ pub(super) async fn sync(ctx: &ServerContext) -> StoreError {
 pub(super) async fn answer(ctx: &ServerContext) {
     let mut requests = ctx.node.requests(Topic::Progress);
     while let Some(request) = requests.recv().await {
-        request.answer(progress(ctx).encode());
+        let others = lock(&ctx.shards.survey).sightings();
+        request.answer(ProgressReport { own: progress(ctx), others }.encode());
     }
 }
 
@@ -67,6 +68,9 @@ pub(super) async fn run(ctx: &ServerContext) {
         }
         lock(&ctx.shards.survey).clone_from(&survey);
         keep_log(ctx, &map, &survey, applied);
+        if format >= SAFEGUARDS_FORMAT {
+            record_losses(ctx, &map);
+        }
         let slots = (map.incomplete - std::mem::replace(&mut incomplete, map.incomplete)).len();
         if slots > 0 {
             tracing::error!(event = "shards.lost", slots, "a part of the history has no copy left");
@@ -91,8 +95,8 @@ pub(super) async fn ask(ctx: &ServerContext, survey: &mut Survey) {
     for node_id in others {
         asked.push(ctx.node.ask(node_id, Topic::Progress, Bytes::new(), TIMEOUT));
     }
-    let answers = join_all(asked).await.into_iter().flatten().flat_map(Progress::decode);
-    let answers: Vec<Progress> = answers.chain([own]).collect();
+    let answers = join_all(asked).await.into_iter().flatten().flat_map(ProgressReport::decode);
+    let answers: Vec<_> = answers.chain([ProgressReport { own, others: Vec::new() }]).collect();
     let voters = configs.concat();
     let members = members.iter().map(|member| (member.raft_id, voters.contains(&member.raft_id)));
     survey.on_round(members, &answers, own.applied, Instant::now());
@@ -106,6 +110,15 @@ fn keep_log(ctx: &ServerContext, map: &ShardMap, survey: &Survey, applied: u64) 
     ctx.node.keep_log_after(map.is_sharded().then_some(upto));
     let is_stalled = |id: &u64| survey.members.get(id).is_some_and(|m| m.stalled_for > TIMEOUT);
     *lock(&ctx.shards.log_held_for) = slowest.map(|(_, raft_id)| raft_id).filter(is_stalled);
+}
+
+/// Submits the losses that this server has found, until the map has them.
+fn record_losses(ctx: &ServerContext, map: &ShardMap) {
+    let mut slots = lock(&ctx.shards.unrecorded_losses);
+    *slots = *slots - map.incomplete;
+    if !slots.is_empty() {
+        submit(ctx, ShardCommand::Lose { slots: *slots });
+    }
 }
 
 async fn plan(ctx: &ServerContext, map: ShardMap, survey: Survey) {

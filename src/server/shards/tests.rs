@@ -5,7 +5,7 @@ use super::survey::Survey;
 use crate::chat::ids::ConversationId;
 use crate::chat::scripts::seeds;
 use crate::chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};
-use crate::wire::peer::progress::Progress;
+use crate::wire::peer::progress::{Progress, ProgressReport};
 use rand::Rng as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -36,7 +36,7 @@ impl World {
         self.applied += 1;
         let (applied, copies) = (self.applied, self.copies);
         let up = self.capacities.iter().filter(|(id, _)| !self.down.contains(id));
-        let answers: Vec<Progress> = up
+        let answers: Vec<ProgressReport> = up
             .map(|(&raft_id, &capacity)| Progress {
                 raft_id,
                 applied,
@@ -45,6 +45,7 @@ impl World {
                 capacity,
                 copies,
             })
+            .map(|own| ProgressReport { own, others: Vec::new() })
             .collect();
         let members = self.capacities.keys().map(|id| (*id, true));
         self.survey.on_round(members, &answers, applied, self.now);

@@ -60,6 +60,7 @@ impl From<&ShardCommand> for pb::ChangeShards {
             }
             ShardCommand::Collapse { raft_id } => Change::Collapse(raft_id),
             ShardCommand::Complete { slots } => Change::Complete(bytes_or_empty(&slots.0)),
+            ShardCommand::Lose { slots } => Change::Lose(bytes_or_empty(&slots.0)),
         };
         Self { change: Some(change) }
     }
@@ -80,6 +81,7 @@ impl TryFrom<pb::ChangeShards> for ShardCommand {
             Change::Leave(l) => Self::Leave { raft_id: l.raft_id, until_ms: l.until_ms },
             Change::Collapse(raft_id) => Self::Collapse { raft_id },
             Change::Complete(bytes) => Self::Complete { slots: slots(&bytes)? },
+            Change::Lose(bytes) => Self::Lose { slots: slots(&bytes)? },
         })
     }
 }

@@ -26,6 +26,8 @@ pub(crate) struct ExportRange {
     pub upto: u64,
     /// Number of messages that retention has cut off at that index.
     pub removed: u64,
+    /// Of these slots, a server that is still copying them returns the rows that it has.
+    pub partial: Slots,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,18 +54,20 @@ impl From<pb::ExportPlace> for ExportPlace {
 
 impl ExportRequest {
     pub(crate) fn encode(self) -> Bytes {
-        let range = self.range.map(|ExportRange { slots, after, upto, removed }| {
+        let range = self.range.map(|ExportRange { slots, after, upto, removed, partial }| {
             let (slots, after) = (convert::bytes_or_empty(&slots.0), after.map(Into::into));
-            pb::ExportRange { slots, after, upto, removed }
+            let partial = convert::bytes_or_empty(&partial.0);
+            pb::ExportRange { slots, after, upto, removed, partial }
         });
         convert::write(&pb::ExportRequest { lease: self.lease, release: self.release, range })
     }
 
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::ExportRequest { lease, release, range } = convert::read(bytes)?;
-        let range = range.map(|pb::ExportRange { slots, after, upto, removed }| {
+        let range = range.map(|pb::ExportRange { slots, after, upto, removed, partial }| {
+            let (slots, partial) = (convert::slots(&slots)?, convert::slots(&partial)?);
             let after = after.map(Into::into);
-            convert::slots(&slots).map(|slots| ExportRange { slots, after, upto, removed })
+            Ok::<_, WireError>(ExportRange { slots, after, upto, removed, partial })
         });
         Ok(Self { lease, release, range: range.transpose()? })
     }

@@ -16,15 +16,46 @@ pub(crate) struct Progress {
     pub copies: u32,
 }
 
-impl Progress {
+/// What a server knows of a member, so that no server's own connections decide alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Sighting {
+    pub raft_id: u64,
+    /// The last [`Progress::applied`] that the server has heard of.
+    pub applied: u64,
+    /// The member has answered the server's last request.
+    pub answers: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ProgressReport {
+    pub own: Progress,
+    /// Empty from a server of 0.2.0.
+    pub others: Vec<Sighting>,
+}
+
+impl ProgressReport {
     pub(crate) fn encode(self) -> Bytes {
-        let Self { raft_id, applied, synced, purged, capacity, copies } = self;
-        convert::write(&pb::PeerProgress { raft_id, applied, synced, purged, capacity, copies })
+        let Progress { raft_id, applied, synced, purged, capacity, copies } = self.own;
+        let sighting =
+            |Sighting { raft_id, applied, answers }| pb::PeerSighting { raft_id, applied, answers };
+        let others = self.others.into_iter().map(sighting).collect();
+        convert::write(&pb::PeerProgress {
+            raft_id,
+            applied,
+            synced,
+            purged,
+            capacity,
+            copies,
+            others,
+        })
     }
 
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let pb::PeerProgress { raft_id, applied, synced, purged, capacity, copies } =
+        let pb::PeerProgress { raft_id, applied, synced, purged, capacity, copies, others } =
             convert::read(bytes)?;
-        Ok(Self { raft_id, applied, synced, purged, capacity, copies })
+        let own = Progress { raft_id, applied, synced, purged, capacity, copies };
+        let sighting =
+            |pb::PeerSighting { raft_id, applied, answers }| Sighting { raft_id, applied, answers };
+        Ok(Self { own, others: others.into_iter().map(sighting).collect() })
     }
 }

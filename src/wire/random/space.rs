@@ -83,11 +83,12 @@ pub(super) fn shard_map(rng: &mut StdRng) -> ShardMap {
 pub(super) fn shard_command(rng: &mut StdRng) -> ShardCommand {
     let ShardMap { version, copies, servers, incomplete: slots } = shard_map(rng);
     let raft_id = rng.random();
-    match rng.random_range(0..5) {
+    match rng.random_range(0..6) {
         0 => ShardCommand::Plan { version, copies, servers },
         1 => ShardCommand::Hold { version, raft_id, slots },
         2 => ShardCommand::Release { version, slots },
         3 => ShardCommand::Leave { raft_id, until_ms: amount(rng) },
+        4 => ShardCommand::Lose { slots },
         _ => ShardCommand::Collapse { raft_id },
     }
 }

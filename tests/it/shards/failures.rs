@@ -7,11 +7,11 @@ use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, Path, wait_until};
 use rustchat::chat::shards::{Slots, slot_of};
 
-const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
+pub const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
 
 /// Writes until a server has taken three more snapshots: what was written first is then no longer
 /// in its log, unless it holds the log back.
-fn outgrow_the_log(cluster: &Sharded, history: &mut History, node_id: u32) {
+pub fn outgrow_the_log(cluster: &Sharded, history: &mut History, node_id: u32) {
     let status = || wait_until(SOON, "the server answers", || cluster.status_of(node_id));
     for _ in 0..3 {
         let applied = status().applied;

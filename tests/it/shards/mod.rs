@@ -1,5 +1,6 @@
 //! Clusters whose servers each hold a part of the history.
 
+mod backlog;
 mod backups;
 mod cluster;
 mod disks;

@@ -1,13 +1,13 @@
 //! What an operator sees of a sharded history, and the commands that must not lose it.
 
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, wait_until};
+use crate::harness::{Cluster, Path, wait_until};
 use crate::operators::get;
 use serde_json::{Value, json};
 use std::fs::{File, read_to_string};
 
 #[track_caller]
-fn has(text: &str, part: &str) {
+pub fn has(text: &str, part: &str) {
     assert!(text.contains(part), "{part:?} is not in\n{text}");
 }
 
@@ -18,7 +18,7 @@ fn metric(cluster: &Cluster, node_id: u32, name: &str) -> u64 {
 }
 
 #[track_caller]
-fn status_with(cluster: &Cluster, reason: &str) -> Value {
+pub fn status_with(cluster: &Cluster, reason: &str) -> Value {
     wait_until(SOON, reason, || {
         let status = cluster.status_json();
         status["reasons"].as_array()?.contains(&json!(reason)).then_some(status)
@@ -27,7 +27,7 @@ fn status_with(cluster: &Cluster, reason: &str) -> Value {
 
 /// Repeats a command until it is refused with this text: the leader may still be changing.
 #[track_caller]
-fn is_refused(cluster: &Cluster, words: &[&str], why: &str) {
+pub fn is_refused(cluster: &Cluster, words: &[&str], why: &str) {
     wait_until(SOON, why, || {
         let output = cluster.rustchat(words);
         assert!(!output.status.success(), "{words:?} was carried out");
@@ -103,6 +103,21 @@ fn a_running_server_hands_its_history_over_before_it_is_removed() {
     assert!(child.wait().unwrap().success(), "{:?}", read_to_string(&progress));
     history.check(&cluster, 2);
     assert_eq!(metric(&cluster, 1, "lost_slots"), 0);
+}
+
+#[test]
+fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
+    let cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 1, &[]);
+    cluster.make_leader(1);
+    cluster.paths().link(2, 3, Path::Swallow);
+    wait_until(SOON, "the connection ends", || {
+        cluster.status_of(3).filter(|status| !status.links.contains(&2))
+    });
+    let asked = cluster.admin(3).to_string();
+    let remove = ["member", "remove", "2", "--yes", "--admin", &asked];
+    let why = "server 2 runs, but cannot be reached from this server (3)";
+    is_refused(&cluster, &remove, why);
+    is_refused(&cluster, &[&remove[..], &["--accept-loss"]].concat(), why);
 }
 
 #[test]

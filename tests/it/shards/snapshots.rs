@@ -24,7 +24,7 @@ pub fn caught_up(cluster: &Sharded) {
     });
 }
 
-/// Server 1 holds everything, 2 and 3 a half each. Server 2 is down, and server 3 leads with a log
+/// Server 1 holds everything, 2 and 3 a half each. Server 2 is down, and server 5 leads with a log
 /// that begins too late for it.
 fn with_a_holder_behind(stores: Stores) -> (Sharded, History) {
     let small_log = [("snapshot_log_bytes", "65536")];
@@ -32,24 +32,21 @@ fn with_a_holder_behind(stores: Stores) -> (Sharded, History) {
     assert_eq!(cluster.part(1).held.len(), 256);
     let mut history = History::fill(&cluster, 16, 3);
     cluster.make_leader(1);
+    cluster.kill(5);
+    // Raft puts off a purge while it still tries to send the entries.
+    wait_until(SOON, "the log is purged", || {
+        history.write(&cluster, 1, 10);
+        has_logged(&cluster, 1, NOT_SENT, 5).then_some(())
+    });
     caught_up(&cluster);
     cluster.kill(2);
-    cluster.kill(3);
     history.delete_oldest(&cluster, 1);
-    for _ in 0..3 {
-        let before = wait_until(SOON, "a status", || cluster.status_of(1)).applied;
-        wait_until(SOON, "another snapshot", || {
-            history.write(&cluster, 1, 25);
-            cluster.status_of(1).filter(|status| status.snapshot_index > before)
-        });
-    }
+    history.write(&cluster, 1, 5);
     cluster.make_leader(1);
-    // Raft puts off a purge while it still tries to send the entries.
-    wait_until(SOON, "the log is purged", || has_logged(&cluster, 1, NOT_SENT, 3).then_some(()));
-    cluster.up(3);
+    cluster.up(5);
     caught_up(&cluster);
-    assert!(has_logged(&cluster, 1, SENT, 3));
-    cluster.make_leader(3);
+    assert!(has_logged(&cluster, 1, SENT, 5));
+    cluster.make_leader(5);
     (cluster, history)
 }
 
@@ -57,7 +54,7 @@ fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
     let (mut cluster, history) = with_a_holder_behind(stores);
     cluster.up(2);
     caught_up(&cluster);
-    assert!(has_logged(&cluster, 3, SENT, 2));
+    assert!(has_logged(&cluster, 5, SENT, 2));
     cluster.eventually(&["verify"]);
     cluster.kill(1);
     history.check(&cluster, 2);
@@ -76,7 +73,7 @@ fn the_last_holder_gets_a_leader_that_has_the_log() {
     let (mut cluster, history) = with_a_holder_behind(Stores::Embedded);
     cluster.lose_disk(1);
     // Nothing can be committed without server 2 then.
-    cluster.kill(5);
+    cluster.kill(4);
     cluster.up(2);
     caught_up(&cluster);
     history.check(&cluster, 2);
