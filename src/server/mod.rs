@@ -10,6 +10,7 @@
 //! ```
 
 pub(crate) mod admin;
+pub(crate) mod audit;
 pub(crate) mod backup;
 pub(crate) mod config;
 mod federation;
@@ -17,7 +18,6 @@ mod hooks;
 mod irc;
 pub(crate) mod session;
 
-mod audit;
 mod bind;
 mod certificate_renewal;
 mod context;

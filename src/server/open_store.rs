@@ -1,6 +1,7 @@
 //! Opens a server's store: at the start, again after the database was unavailable, and from scratch
 //! when `--rejoin` replaces rejected data.
 
+use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use crate::store::embedded::{self, Embedded};
 use crate::store::mongo::{self, DatabaseLocation};
@@ -128,6 +129,9 @@ fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool)
 fn move_aside(dir: &Path) -> Result<(), ServeError> {
     let moved = embedded::move_aside(dir).map_err(|why| explained(dir, why))?;
     tracing::warn!(to = %moved.to.display(), "moved the old data aside; joining as a new member");
+    if let Err(error) = audit::keep_trail(&moved.to, dir) {
+        tracing::warn!(%error, "the audit trail stays with the old data");
+    }
     Ok(())
 }
 

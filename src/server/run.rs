@@ -312,7 +312,7 @@ impl Supervisor {
             store,
             hub,
             passwords,
-            audit: Audit::new(self.config.data.join("audit"), self.config.audit_days),
+            audit: Audit::new(self.config.data.join(audit::DIRECTORY), self.config.audit_days),
             liveness: self.liveness.subscribe(),
             throttle: Default::default(),
             placement: Default::default(),

@@ -157,6 +157,7 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     let said = recover(&mut cluster, 3, &merged, &id, 0);
     assert!(said.contains("uncommitted entries kept: "), "{said}");
     assert!(said.contains("generation 2"), "{said}");
+    assert!(said.contains("accounts that can log in: alice, bob"), "{said}");
 
     cluster.up(3);
     let leader = wait_until(LEADER, "server 3 leads alone", || {

@@ -1,6 +1,7 @@
 //! `rustchat backup`: creates, checks and restores backups of a cluster.
 
 pub(super) mod args;
+pub(super) mod rollback;
 
 mod create;
 mod fetch;

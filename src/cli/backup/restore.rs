@@ -1,17 +1,21 @@
 //! `rustchat backup restore`: verifies a backup and starts a new cluster from it, without
 //! overwriting any data.
 
-use super::{open, print_line, summary, verify, warn};
+use super::{open, print_line, rollback, summary, verify, warn};
+use crate::chat::link::Link;
 use crate::chat::shards::SLOTS;
+use crate::chat::state::State;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::owner::KeepOwner;
 use crate::cli::place::{DataLocationArgs, refused};
+use crate::cli::talk::rfc3339;
 use crate::cli::wait_for;
 use crate::config::StoreUrl;
 use crate::raft::NodeConfig;
-use crate::server::backup::{self, NewCluster, succession};
-use crate::store::check::DataLocation;
+use crate::server::audit;
+use crate::server::backup::{self, Checked, NewCluster, succession};
+use crate::store::check::{self, DataLocation};
 use crate::store::{Store, StoreError, embedded, mongo};
 use crate::tls::{KeysError, authority_of};
 use crate::wire::message::ServerAddress;
@@ -40,19 +44,21 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
         );
         return Err(Failure::text(Kind::Refused, text));
     }
-    let RestoreTarget { place, new, names_another, keys } = target(args, how)?;
+    let RestoreTarget { place, new, names_another, lists_others, keys } = target(args, how)?;
     let _owner = KeepOwner::of_data(&place);
-    let mut moved = None;
+    let old = if how.move_aside { later_state(&place, &checked) } else { None };
+    let (mut moved, mut state) = (None, State::default());
     wait_for(async {
         let store = empty(&place, new.own.node_id, how.move_aside, &mut moved).await?;
         let restored = fill(file, Arc::clone(&store), new.clone()).await;
         let closed = store.close().await;
-        restored?;
+        state = restored?;
         closed?;
         Ok(End::Done)
     })?;
     if let Some(moved) = moved {
         print_line(&format!("the old data was moved to {moved}"))?;
+        print_line("no deletion reaches it: delete it once the cluster has a new backup")?;
     }
     print_line(&format!("restored {}", summary(&checked)))?;
     print_line(&format!("this is a new cluster; server {} is its only member", new.own.node_id))?;
@@ -70,11 +76,25 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
     if checked.head.is_partial() {
         print_line("first: add the rest of the history with `rustchat backup merge FILE...`")?;
     }
-    print_line("next: start it; then, on every other server: rustchat serve --rejoin")?;
+    let regained = old.map(|old| rollback::regained(&old, &state)).unwrap_or_default();
+    let regained = regained.into_iter().map(|line| format!("undone: {line}"));
+    for line in rollback::access(&state, &rfc3339(checked.head.at_ms)).into_iter().chain(regained) {
+        print_line(&line)?;
+    }
     if how.successor {
+        if state.links().any(Link::is_open) {
+            print_line(
+                "the administrators of linked clusters must run `rustchat link trust` again",
+            )?;
+        }
+        print_line("next: start it; then, on every other server: rustchat serve --rejoin")?;
         return print_line("clients of the old cluster switch to this one by themselves");
     }
     let own = ServerAddress { host: new.own.host, client: new.own.client, ..Default::default() };
+    if lists_others {
+        warn("nodes.conf lists other servers, which the copy would dial: remove the original's");
+    }
+    print_line("next: start it")?;
     print_line("it is a copy for inspection: clients neither find it nor switch to it")?;
     print_line(&format!(
         "to inspect it: rustchat chat --user NAME --server {} --cluster {}",
@@ -84,12 +104,27 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
     print_line("to replace the old cluster with it: restore again with --successor")
 }
 
+/// The state in the data that the restore replaces, if it is readable and later than the backup.
+fn later_state(place: &DataLocation, backup: &Checked) -> Option<State> {
+    let read = || {
+        let survey = check::survey(place).ok()?;
+        let is_ahead = survey.meta.cluster.to_string() == backup.head.cluster
+            && survey.bounds.last.is_some_and(|last| last.index > backup.head.applied.index);
+        let state = rollback::latest_state(survey);
+        (is_ahead || state.meta().last_at_ms > backup.head.at_ms).then_some(state)
+    };
+    // On a thread, because a log entry whose apply panics must not prevent the restore.
+    std::thread::scope(|scope| scope.spawn(read).join().ok().flatten())
+}
+
 /// Where to restore to, and the identity of the new cluster.
 struct RestoreTarget {
     place: DataLocation,
     new: NewCluster,
     /// Whether `nodes.conf` has a `cluster_id`, which is that of the old cluster.
     names_another: bool,
+    /// Whether `nodes.conf` lists more than this server.
+    lists_others: bool,
     /// The directory where the cluster's keys should be, if they are missing.
     keys: Option<PathBuf>,
 }
@@ -124,7 +159,8 @@ fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget
     // Without a nodes.conf, the server creates its own keys.
     let keys = machine.keys();
     let keys = keys.filter(|dir| matches!(authority_of(dir), Err(KeysError::Missing(_))));
-    Ok(RestoreTarget { place, new, names_another: nodes.cluster_id.is_some(), keys })
+    let (names_another, lists_others) = (nodes.cluster_id.is_some(), nodes.nodes.len() > 1);
+    Ok(RestoreTarget { place, new, names_another, lists_others, keys })
 }
 
 /// Opens the store at `place`, which must be empty or moved aside.
@@ -144,7 +180,11 @@ async fn empty(
                 if !move_aside {
                     return refuse(&dir.display().to_string());
                 }
-                *moved = Some(embedded::move_aside(dir).map_err(refused)?.to.display().to_string());
+                let old = embedded::move_aside(dir).map_err(refused)?.to;
+                if let Err(why) = audit::keep_trail(&old, dir) {
+                    warn(&format!("the audit trail stays in {}: {why}", old.display()));
+                }
+                *moved = Some(old.display().to_string());
             }
             let dir = dir.clone();
             let opened = spawn_blocking(move || embedded::open(&dir, node_id, None)).await;
@@ -174,9 +214,12 @@ fn is_empty(dir: &Path) -> Result<bool, StoreError> {
     }
 }
 
-async fn fill(file: &Path, store: Arc<dyn Store>, new: NewCluster) -> Result<(), Failure> {
-    let from = open(file)?;
-    let restored = spawn_blocking(move || backup::restore(from, store.as_ref(), &new)).await;
+/// Returns the restored state.
+async fn fill(file: &Path, store: Arc<dyn Store>, new: NewCluster) -> Result<State, Failure> {
+    let (from, to) = (open(file)?, Arc::clone(&store));
+    let restored = spawn_blocking(move || backup::restore(from, to.as_ref(), &new)).await;
     restored.map_err(std::io::Error::other)??;
-    Ok(())
+    let mut state = State::default();
+    store.load().await?.into_iter().for_each(|row| state.load(row));
+    Ok(state)
 }

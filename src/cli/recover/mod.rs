@@ -43,11 +43,12 @@ pub(super) fn run(command: &RecoverCommand) -> Outcome {
 }
 
 /// Makes the plan of a stopped server.
-fn make_plan(args: &DataLocationArgs) -> Result<Plan, Failure> {
+fn make_plan(args: &DataLocationArgs) -> Result<(Plan, check::Survey), Failure> {
     let place = args.find()?;
     let _owner = KeepOwner::of_data(&place);
     let survey = check::survey(&place).map_err(refused)?;
-    Ok(Plan { options: args.options(&place), ..Plan::of(&place, &survey, rfc3339(now_ms()))? })
+    let plan = Plan::of(&place, &survey, rfc3339(now_ms()))?;
+    Ok((Plan { options: args.options(&place), ..plan }, survey))
 }
 
 fn make(
@@ -56,7 +57,7 @@ fn make(
     file: Option<&Path>,
     json: bool,
 ) -> Result<(), Failure> {
-    let plan = make_plan(place)?;
+    let (plan, _) = make_plan(place)?;
     if let Some(file) = file {
         plan::write(file, &plan)?;
     }

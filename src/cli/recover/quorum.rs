@@ -6,10 +6,12 @@ use super::{choose, chosen, history, make_plan, warnings};
 use crate::chat::command::Command;
 use crate::chat::shards::ShardCommand;
 use crate::chat::text::printable;
+use crate::cli::backup::rollback;
 use crate::cli::outcome::End;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::owner::KeepOwner;
 use crate::cli::place::{DataLocationArgs, refused};
+use crate::cli::talk::rfc3339;
 use crate::cli::wait_for;
 use crate::clock::now_ms;
 use crate::raft::recovery::{self, Recovered};
@@ -38,7 +40,7 @@ pub(super) fn run(
             best.cluster
         )));
     }
-    let now = make_plan(place)?;
+    let (now, survey) = make_plan(place)?;
     check(&now, &plans, best)?;
     for warning in warnings(&plans, best, &choice) {
         writeln!(out, "warning: {}", printable(&warning))?;
@@ -54,7 +56,13 @@ pub(super) fn run(
     let Some((copy, rescued)) = done else {
         return Err(Failure::text(Kind::Bug, "the recovery did not run"));
     };
-    report(out, &now, &copy, &rescued, &history::steps(&plans, &now))
+    let mut steps = Vec::new();
+    if choice.may_lose {
+        let state = rollback::latest_state(survey);
+        steps = rollback::access(&state, &rfc3339(state.meta().last_at_ms));
+    }
+    steps.extend(history::steps(&plans, &now));
+    report(out, &now, &copy, &rescued, &steps)
 }
 
 /// Checks that the plan describes this server's current data, and chooses this server.
@@ -139,6 +147,7 @@ fn report(
 ) -> Result<(), Failure> {
     let (node_id, generation) = (printable(&now.id), now.generation + 1);
     writeln!(out, "a copy of the old data is in {}", printable(copy))?;
+    writeln!(out, "no deletion reaches it: delete it once the cluster has a new backup")?;
     writeln!(out, "the log is kept up to entry {}", plan::LogPosition::from(rescued.last))?;
     writeln!(out, "uncommitted entries kept: {}", rescued.uncommitted)?;
     writeln!(

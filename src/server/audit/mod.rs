@@ -11,15 +11,19 @@ use crate::report::audit::{AuditKind, Record};
 use files::AuditFiles;
 use flood::{FloodLimit, WINDOW};
 use std::collections::{BTreeMap, VecDeque};
+use std::fs::{self, DirBuilder};
 use std::io;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
 use tokio::time::{interval, sleep};
 
+/// The trail's directory within the data directory.
+pub(super) const DIRECTORY: &str = "audit";
 /// Records kept in memory: more than the flood limits admit in one burst.
 const RECENT: usize = 4096;
 /// Records in one answer.
@@ -189,6 +193,16 @@ impl Audit {
         lock(&self.trail).written = last;
         Ok(())
     }
+}
+
+/// Moves the trail from a data directory that was moved aside into the one that replaces it. There
+/// it stays readable, and expires. Blocks.
+pub(crate) fn keep_trail(old: &Path, new: &Path) -> io::Result<()> {
+    if !old.join(DIRECTORY).is_dir() {
+        return Ok(());
+    }
+    DirBuilder::new().mode(0o700).recursive(true).create(new)?;
+    fs::rename(old.join(DIRECTORY), new.join(DIRECTORY))
 }
 
 /// Writes the trail and removes its old files, until the server stops.
