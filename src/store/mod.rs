@@ -70,6 +70,22 @@ pub enum StoreError {
     Unavailable(String),
 }
 
+impl StoreError {
+    /// Whether upkeep that failed with this error has lost nothing, and may succeed later. If the
+    /// store cannot take writes any more, the next commit or [`Store::failed`] reports that.
+    pub(crate) fn is_temporary(&self) -> bool {
+        use rustix::io::Errno;
+        use std::io::ErrorKind::{OutOfMemory, QuotaExceeded, StorageFull, TimedOut};
+        match self {
+            Self::Io(error) => {
+                matches!(error.kind(), TimedOut | StorageFull | QuotaExceeded | OutOfMemory)
+                    || matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
+            }
+            other => matches!(other, Self::Unavailable(_)),
+        }
+    }
+}
+
 impl Clone for StoreError {
     /// An I/O error keeps only its kind and text.
     fn clone(&self) -> Self {

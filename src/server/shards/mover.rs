@@ -28,6 +28,8 @@ const DROP_SPEEDUP: u64 = 8;
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// When to try again if the disk was too full or too slow to free the space of dropped messages.
 const RECLAIM_RETRY: Duration = Duration::from_secs(60);
+/// When to try again after a temporary failure of the store.
+const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 
 /// Messages of a conversation in one slot: the first and the last seq.
 type Range = (ConversationId, (u64, u64));
@@ -40,8 +42,13 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
     mover.reclaim_at = (!mover.has_room()).then(Instant::now);
     loop {
         sleep(POLL_INTERVAL).await;
-        if let Err(error) = mover.round().await {
-            return error;
+        match mover.round().await {
+            Ok(()) => {}
+            Err(error) if error.is_temporary() => {
+                tracing::warn!(%error, "moving the history is paused");
+                sleep(FAILURE_PAUSE).await;
+            }
+            Err(error) => return error,
         }
     }
 }

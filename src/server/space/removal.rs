@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 /// took, but at most a day.
 const RECLAIM_PAUSE: u32 = 200;
 const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
-/// When to try again if the disk was too full or too slow.
+/// When to try again if the disk or the database was too full or too slow.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Runs until the store fails.
@@ -20,8 +20,13 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
     let mut remover = Remover { ctx, sweeper, removed: 0, has_garbage: false, reclaim_at };
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        if let Err(error) = remover.sweep().await {
-            return error;
+        match remover.sweep().await {
+            Ok(()) => {}
+            Err(error) if error.is_temporary() => {
+                tracing::warn!(%error, "removed messages stay in the store for now");
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            }
+            Err(error) => return error,
         }
         if let Err(error) = remover.reclaim().await {
             return error;

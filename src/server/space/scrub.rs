@@ -51,7 +51,9 @@ pub(super) async fn daily(ctx: &ServerContext) {
 pub(in crate::server) async fn scrub(ctx: &ServerContext) -> Result<(), ScrubError> {
     let failed = |error: StoreError| {
         let text = error.to_string();
-        ctx.node.stop_for_store(error);
+        if !error.is_temporary() {
+            ctx.node.stop_for_store(error);
+        }
         ScrubError::Store(text)
     };
     let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));

@@ -385,8 +385,7 @@ impl StateStore {
         let (state, history) =
             shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
         match reclaim::compact(&state, (history.runs(), &history.index), free) {
-            // A slow disk has lost nothing, so the caller only tries again later.
-            Err(StoreError::Io(error)) if error.kind() == std::io::ErrorKind::TimedOut => Ok(false),
+            Err(error) if error.is_temporary() => Ok(false),
             compacted => compacted,
         }
     }
