@@ -20,8 +20,8 @@ use crate::chat::write::Write;
 #[cfg(feature = "mongodb")]
 use crate::support::late_proxy::LateProxy;
 use deletions::{
-    a_snapshot_clears_the_export_of_a_deleted_message, a_snapshot_deletes_earlier_texts,
-    deleted_texts_are_gone,
+    a_deletion_finds_every_edit, a_snapshot_clears_the_export_of_a_deleted_message,
+    a_snapshot_deletes_earlier_texts, deleted_texts_are_gone,
 };
 use exports::{exports_are_paged, exports_round_trip};
 use retention::{
@@ -32,9 +32,9 @@ use retention::{
 use rooms::rooms_survive_a_restart;
 use search::{edited_messages_are_found_by_their_last_texts, messages_are_found_by_their_words};
 use shards::{
-    a_history_with_gaps_is_read, a_sharded_store_matches_a_full_one_while_slots_move,
-    copies_lose_what_was_deleted_since, copies_wait_for_their_entries_and_are_swept,
-    rows_on_a_border_and_common_rows_are_not_shed,
+    a_history_with_gaps_is_read, a_restored_row_shows_no_deleted_text_and_is_dropped,
+    a_sharded_store_matches_a_full_one_while_slots_move, copies_lose_what_was_deleted_since,
+    copies_wait_for_their_entries_and_are_swept, rows_on_a_border_and_common_rows_are_not_shed,
 };
 use std::sync::{Arc, mpsc};
 
@@ -149,6 +149,8 @@ over_every_store![
     exports_are_paged,
     exports_round_trip,
     deleted_texts_are_gone,
+    a_deletion_finds_every_edit,
+    a_restored_row_shows_no_deleted_text_and_is_dropped,
     a_snapshot_deletes_earlier_texts,
     a_cut_arrives_with_a_snapshot,
     edits_of_a_removed_message_can_be_deleted,

@@ -4,19 +4,38 @@
 //! result for a row never depends on whether the store holds another message's row.
 
 mod draft;
+mod known;
 
+use super::change_index::{self, DELETION, EDIT};
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
-use super::tables::{DELETION, EDIT, unreadable};
-use super::{Store, StoreError};
+use super::tables::unreadable;
+use super::{EditPlace, Store, StoreError};
 use crate::chat::ids::{ConversationId, DeviceId, MessageId, UserId};
 use crate::chat::link::{ChainHash, Export, LinkNumber, chain_hash};
-use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, Run};
+use crate::chat::message::{KIND_DELETION, KIND_EDIT, Run};
+use crate::chat::shards::Slots;
 use crate::chat::write::Write;
 use crate::wire::stored;
 use bytes::Bytes;
 use draft::Draft;
+use known::KnownDeletions;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// What [`Store::look_up`] finds. The results have any order.
+#[derive(Debug)]
+pub enum Lookup {
+    /// These messages.
+    Messages(Vec<MessageId>),
+    /// For each place, the later edits of its message in its conversation. Edits that have lost
+    /// their text may be left out, and earlier ones that have not may be added.
+    EditsAfter(Vec<EditPlace>),
+    /// For each place, the last earlier deletion of its message in its conversation. A few other
+    /// deletions of these messages may be added.
+    DeletionBefore(Vec<EditPlace>),
+    /// The exports of those messages that were written for rooms of other clusters.
+    Written(Vec<MessageId>),
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ChangeKind {
@@ -103,13 +122,17 @@ pub(super) fn changes_in(writes: &[Write]) -> Vec<Change> {
         _ => None,
     });
     let mut all = changes(runs.flatten());
-    for change in all.iter_mut().filter(|change| change.kind == ChangeKind::Edit) {
-        let space = writes.iter().find_map(|write| match write {
-            Write::Conversation(direct) if direct.id == change.conversation => Some(direct.space),
-            Write::Room(room) if room.id == change.conversation => Some(room.space),
-            _ => None,
-        });
-        change.removed_upto = space.map_or(0, |space| space.removed_upto);
+    if all.is_empty() {
+        return all;
+    }
+    let cuts = writes.iter().filter_map(|write| match write {
+        Write::Conversation(direct) => Some((direct.id, direct.space.removed_upto)),
+        Write::Room(room) => Some((room.id, room.space.removed_upto)),
+        _ => None,
+    });
+    let cuts: BTreeMap<ConversationId, u64> = cuts.collect();
+    for change in &mut all {
+        change.removed_upto = cuts.get(&change.conversation).copied().unwrap_or(0);
     }
     all
 }
@@ -129,15 +152,15 @@ pub(super) fn changes_in_rows(rows: &[Row]) -> Result<Vec<Change>, StoreError> {
 
 /// The index rows by which table-based stores find these edits and deletions.
 pub(super) fn index_rows(changes: &[Change]) -> impl Iterator<Item = Row> + '_ {
-    changes.iter().filter_map(|change| {
-        let value = match change.kind {
+    let rows = changes.iter().filter_map(|change| {
+        let kind = match change.kind {
             ChangeKind::Edit => EDIT,
             ChangeKind::Deletion => DELETION,
             ChangeKind::Deleted => return None,
         };
-        let key = stored::edits_key(&change.message, change.conversation, change.seq);
-        Some(Row { table: Table::Edits, key, value: Bytes::from_static(value) })
-    })
+        Some(change_index::rows(kind, &change.message, (change.conversation, change.seq)))
+    });
+    rows.flatten()
 }
 
 /// The index rows by which table-based stores find the exports of messages that were written for
@@ -170,60 +193,83 @@ pub(super) fn written_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
     Ok(all)
 }
 
-/// The store's deletions of these messages, by message.
-async fn stored_deletions(
-    store: &dyn Store,
-    messages: &[MessageId],
-) -> Result<BTreeMap<MessageId, Vec<Change>>, StoreError> {
-    let mut all: BTreeMap<MessageId, Vec<Change>> = BTreeMap::new();
-    let found = store.deletions(messages).await?.into_iter();
-    let mut places: BTreeSet<_> = found.map(|place| (place.conversation, place.seq)).collect();
-    while let Some((conversation, seq)) = places.pop_first() {
-        let rows = HistoryRow::decode_all(store.history(conversation, seq, seq, 1).await?)?;
-        let changes = changes(rows.iter().flat_map(|row| &row.runs));
-        for deletion in of_kind(&changes, ChangeKind::Deletion) {
-            places.remove(&(conversation, deletion.seq));
-            all.entry(deletion.message).or_default().push(*deletion);
-        }
-    }
-    Ok(all)
-}
-
-/// Removes from copied rows the content of messages that this store has deletions for.
+/// Removes from rows the content of messages that this store has deletions for, and returns the
+/// rows that change. See [`KnownDeletions::clear`] for `removed_upto`.
 ///
 /// # Errors
 /// The store cannot be read.
 pub(super) async fn clear_copies(
     store: &dyn Store,
     rows: &mut [HistoryRow],
-) -> Result<(), StoreError> {
-    let edited = |body: &Body| body.refers_to.filter(|_| body.kind == KIND_EDIT);
-    let mut ids = Vec::new();
+    removed_upto: u64,
+) -> Result<Vec<Cleared>, StoreError> {
+    let mut ids = BTreeSet::new();
     for run in rows.iter().flat_map(|row| &row.runs) {
-        ids.extend((0..run.count()).map(|offset| run.id(offset)));
-        ids.extend(run.bodies.iter().filter_map(edited));
-    }
-    ids.sort_unstable();
-    let deletions = stored_deletions(store, &ids).await?;
-    for row in rows {
-        let mut deleted = BTreeSet::new();
-        for run in &row.runs {
-            let is_deleted = |id, since: u64| {
-                let mut all = deletions.get(&id).into_iter().flatten();
-                all.any(|one| one.seq >= since && one.may_delete(run.conversation, run.sender))
-            };
-            for (body, offset) in run.bodies.iter().zip(0..) {
-                // A deletion also covers later edits, but no message of a later entry.
-                if is_deleted(run.id(offset), row.first)
-                    || edited(body).is_some_and(|id| is_deleted(id, 0))
-                {
-                    deleted.insert(run.id(offset));
-                }
-            }
+        for (body, offset) in run.bodies.iter().zip(0..).filter(|(body, _)| body.has_content()) {
+            ids.insert(run.id(offset));
+            ids.extend(known::edited(body));
         }
-        clear_runs(&mut row.runs, |id| deleted.contains(&id));
+    }
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut deletions = KnownDeletions::default();
+    deletions.read(store, store.deletions(&Vec::from_iter(ids)).await?).await?;
+    Ok(rows.iter_mut().filter_map(|row| deletions.clear(row, removed_upto, |_, _| {})).collect())
+}
+
+/// Removes deleted content from values of the history, except from rows that touch the `complete`
+/// slots. Any other row may have been restored by a late write, after the store has carried out its
+/// deletion.
+///
+/// # Errors
+/// The store or a value cannot be read.
+pub(crate) async fn clear_deleted(
+    store: &dyn Store,
+    complete: Slots,
+    values: Vec<&mut Bytes>,
+) -> Result<(), StoreError> {
+    if complete == Slots::ALL {
+        return Ok(());
+    }
+    let (mut rows, mut by_key) = (Vec::new(), BTreeMap::new());
+    for value in values {
+        let row = HistoryRow::decode(value.clone())?;
+        if !row.touches(complete) {
+            by_key.insert(stored::history_key(row.conversation, row.first), value);
+            rows.push(row);
+        }
+    }
+    for Cleared { row, .. } in clear_copies(store, &mut rows, u64::MAX).await? {
+        if let Some(value) = by_key.remove(&row.key) {
+            *value = row.value;
+        }
     }
     Ok(())
+}
+
+/// Whether the store has deleted content in one of these rows, which were read from it.
+///
+/// # Errors
+/// The store or a row cannot be read.
+pub(crate) async fn keeps_deleted_text(
+    store: &dyn Store,
+    rows: &[Row],
+) -> Result<bool, StoreError> {
+    let rows = rows.iter().filter(|row| row.table == Table::History);
+    let rows = rows.map(|row| HistoryRow::decode(row.value.clone()));
+    let mut rows = rows.collect::<Result<Vec<_>, _>>()?;
+    for suspect in clear_copies(store, &mut rows, u64::MAX).await? {
+        // The deletion may have come after the row was read.
+        let (conversation, first) =
+            stored::parse_history_key(&suspect.row.key).map_err(unreadable)?;
+        let _rewriting = store.upkeep().rewrite().await;
+        let mut now = HistoryRow::decode_all(store.history(conversation, first, first, 1).await?)?;
+        if !clear_copies(store, &mut now, u64::MAX).await?.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// A row of earlier history or exports whose content has changed.
@@ -271,9 +317,10 @@ pub(super) async fn carry_out(
     if changes.is_empty() {
         return Ok((rows, Vec::new()));
     }
-    let mut draft = Draft::new(store, &rows)?;
-    draft.delete(changes).await?;
-    draft.check_edits(changes).await?;
+    // An edit may arrive after the deletion of its message, from another device.
+    let earlier = KnownDeletions::before(store, changes).await?;
+    let mut draft = Draft::new(store, earlier);
+    draft.delete(changes, &rows).await?;
     let keyed = |one: Cleared| ((one.row.table, one.row.key.clone()), one);
     let mut cleared: BTreeMap<_, _> = draft.finish().await?.into_iter().map(keyed).collect();
     for row in &mut rows {
@@ -294,8 +341,8 @@ pub(super) async fn cleared_by_snapshot(
     changes: &[Change],
     removed: &[MessageId],
 ) -> Result<Vec<Cleared>, StoreError> {
-    let mut draft = Draft::new(store, &[])?;
-    draft.delete(changes).await?;
+    let mut draft = Draft::new(store, KnownDeletions::default());
+    draft.delete(changes, &[]).await?;
     draft.clear_written(removed);
     draft.finish().await
 }
@@ -309,7 +356,7 @@ pub(super) async fn cleared_exports(
     store: &dyn Store,
     entries: &[(u64, Vec<MessageId>)],
 ) -> Result<Vec<Cleared>, StoreError> {
-    let mut draft = Draft::new(store, &[])?;
+    let mut draft = Draft::new(store, KnownDeletions::default());
     for (index, ids) in entries {
         draft.clear_exports(*index, ids);
         draft.clear_written(ids);

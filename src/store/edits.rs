@@ -2,9 +2,10 @@
 //! history, but people look for the message that it changes.
 
 use super::tables::unreadable;
-use super::{Store, StoreError};
+use super::{Store, StoreError, clear_deleted};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{KIND_EDIT, KIND_TEXT, Run};
+use crate::chat::shards::Slots;
 use crate::wire::probe::Probe;
 use crate::wire::stored;
 use std::collections::BTreeSet;
@@ -105,7 +106,10 @@ async fn message_at(
     seq: u64,
 ) -> Result<Option<Run>, StoreError> {
     let page = store.history(conversation, seq, seq, 1).await?;
-    let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
+    let Some((_, mut value)) = page.into_iter().next() else { return Ok(None) };
+    if store.abandoned_write().is_some() {
+        clear_deleted(store, Slots::NONE, vec![&mut value]).await?;
+    }
     let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
     let run = runs.into_iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
     Ok(run.map(|run| {

@@ -1,10 +1,11 @@
 //! A decoded row of the history, and the index rows that are written and removed with it.
 
+use super::change_index::{self, DELETION, EDIT};
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{StoreError, deletions};
 use crate::chat::ids::ConversationId;
-use crate::chat::message::Run;
+use crate::chat::message::{KIND_DELETION, Run};
 use crate::chat::shards::Slots;
 use crate::chat::write::{SentIndex, Write};
 use crate::wire::{WireError, stored};
@@ -52,10 +53,12 @@ impl HistoryRow {
         for run in &self.runs {
             let last = SentIndex::of(run).last_number;
             keys.push((Table::SentIndex, stored::sent_index_key(run.device, run.group, last)));
-            keys.extend(run.bodies.iter().zip(run.first_seq..).filter_map(|(body, seq)| {
-                let message = body.refers_to.filter(|_| body.is_change())?;
-                Some((Table::Edits, stored::edits_key(&message, run.conversation, seq)))
-            }));
+            for (body, seq) in run.bodies.iter().zip(run.first_seq..) {
+                let Some(message) = body.refers_to.filter(|_| body.is_change()) else { continue };
+                let kind = if body.kind == KIND_DELETION { DELETION } else { EDIT };
+                let rows = change_index::rows(kind, &message, (run.conversation, seq));
+                keys.extend(rows.map(|row| (row.table, row.key)));
+            }
         }
         keys
     }

@@ -3,17 +3,18 @@
 
 mod tests;
 
-use super::deletions;
 use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Table, Vote};
 use super::tables::{self, Peek, Tables, Visit, visit_all};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
+use super::{Lookup, Position, change_index, deletions};
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
 use crate::wire::probe::Probe;
 use async_trait::async_trait;
 use bytes::Bytes;
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::ops::Bound;
@@ -61,6 +62,8 @@ struct Inner {
     fail_append: bool,
     fail_commit: bool,
     broken: bool,
+    /// Rows that queries have read.
+    rows_read: Cell<u64>,
 }
 
 impl Memory {
@@ -86,6 +89,7 @@ impl Memory {
             fail_append: false,
             fail_commit: false,
             broken: false,
+            rows_read: Cell::new(0),
         };
         let unavailable = watch::Sender::new(false);
         Self {
@@ -94,6 +98,11 @@ impl Memory {
             received: Received::default(),
             upkeep: Upkeep::default(),
         }
+    }
+
+    /// The number of rows that scans have read, and of lookups of a last row.
+    pub(super) fn rows_read(&self) -> u64 {
+        self.lock().rows_read.get()
     }
 
     /// Makes the sync of the next append fail, and every later write.
@@ -227,7 +236,7 @@ impl Tables for Inner {
         visit: Visit<'_>,
     ) -> Result<(), StoreError> {
         let Some(rows) = self.data.tables.get(&table) else { return Ok(()) };
-        let rows = rows.range(range);
+        let rows = rows.range(range).inspect(|_| self.rows_read.update(|count| count + 1));
         visit_all(rows.map(|(key, value)| Ok((key.clone(), value.clone()))), visit)
     }
 
@@ -237,6 +246,7 @@ impl Tables for Inner {
         from: Bytes,
         to: Bytes,
     ) -> Result<Option<(Bytes, Bytes)>, StoreError> {
+        self.rows_read.update(|count| count + 1);
         let rows = self.data.tables.get(&table);
         let found = rows.and_then(|rows| rows.range(from..=to).next_back());
         Ok(found.map(|(key, value)| (key.clone(), value.clone())))
@@ -423,11 +433,19 @@ impl Store for Memory {
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        tables::changes(&*self.lock(), messages, tables::EDIT)
+        change_index::edits(&*self.lock(), messages)
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        tables::changes(&*self.lock(), messages, tables::DELETION)
+        change_index::deletions(&*self.lock(), messages)
+    }
+
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<EditPlace>, StoreError> {
+        change_index::look_up(&*self.lock(), &lookup)
+    }
+
+    async fn outlines(&self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError> {
+        change_index::outlines(&*self.lock(), positions)
     }
 
     async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {

@@ -1,6 +1,7 @@
 //! Durable storage for a node's log, vote and applied state. One trait, several backends, one
 //! conformance suite for all; payloads are opaque bytes.
 
+mod change_index;
 pub(crate) mod check;
 mod deletions;
 pub(crate) mod disk;
@@ -9,6 +10,7 @@ pub mod embedded;
 mod files;
 mod history_row;
 pub(crate) mod identity;
+mod late_writes;
 mod location;
 #[cfg(feature = "mongodb")]
 pub(crate) mod mongo;
@@ -28,9 +30,12 @@ mod samples;
 mod tables;
 
 pub use crate::wire::record;
+pub use deletions::Lookup;
+pub(crate) use deletions::{clear_deleted, keeps_deleted_text};
 pub use edits::EditPlace;
 pub(crate) use edits::with_last_texts;
 pub use identity::Identity;
+pub(crate) use late_writes::Recheck;
 pub use retention::{HistoryPin, Removal, Upkeep};
 pub(crate) use retention::{Removals, Sweeper};
 
@@ -43,6 +48,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use disk::{Disk, DiskRoom};
 use record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
+use std::time::Instant;
 
 /// Why a program without the feature `mongodb` refuses a database.
 pub(crate) const NO_MONGODB: &str =
@@ -50,6 +56,9 @@ pub(crate) const NO_MONGODB: &str =
 
 /// Called exactly once, in queue order, when the append is durable or has failed.
 pub type OnDurable = Box<dyn FnOnce(Result<(), StoreError>) + Send>;
+
+/// A conversation and a seq in it.
+pub type Position = (ConversationId, u64);
 
 /// Store errors, grouped by what the caller must do.
 #[derive(Debug, thiserror::Error)]
@@ -236,6 +245,15 @@ pub trait Store: Send + Sync + 'static {
     /// Finds the deletions of these messages, in any order. Fastest for consecutive messages.
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError>;
 
+    /// Answers a question of a commit, with work that does not grow with what else refers to the
+    /// messages.
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<EditPlace>, StoreError>;
+
+    /// Returns history values with the messages at these ascending positions, to carry out
+    /// deletions on. A store that can change a single message returns each as a value of its own,
+    /// without its text.
+    async fn outlines(&self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError>;
+
     /// The rows of `Exports` that the log entries with these indexes wrote.
     async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError>;
 
@@ -274,6 +292,12 @@ pub trait Store: Send + Sync + 'static {
     /// Removes messages that retention has removed, or whose slots this server has released. The
     /// state that says so must be durable. Idempotent.
     async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
+
+    /// When a write was last given up. It may still arrive, and bring back rows that were removed
+    /// since; see [`Recheck`]. `None` if the backend has no such writes.
+    fn abandoned_write(&self) -> Option<Instant> {
+        None
+    }
 
     /// Frees the disk space of removed messages, unless the backend does so by itself. May take as
     /// long as reading the whole history. Returns false if the disk is too full or too slow.

@@ -8,7 +8,7 @@ use super::tables::unreadable;
 use super::{Store, StoreError};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::{KIND_EDIT, Run};
-use crate::chat::state::State;
+use crate::chat::state::{SAFEGUARDS_FORMAT, State};
 use crate::wire::stored;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -108,7 +108,11 @@ struct Cut {
 
 /// The messages that a state has removed.
 #[derive(Debug, Default)]
-pub(crate) struct Removals(BTreeMap<ConversationId, Cut>);
+pub(crate) struct Removals {
+    cuts: BTreeMap<ConversationId, Cut>,
+    /// Version 0.2.0 hashes a conversation with a cut without the texts of its edits.
+    hides_edits: bool,
+}
 
 impl Removals {
     pub(crate) fn of(state: &State) -> Self {
@@ -119,28 +123,29 @@ impl Removals {
             let is_local = members.is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
             (id, Cut { upto: space.removed_upto, is_exported: has_exports && !is_local })
         });
-        Self(cuts.collect())
+        Self { cuts: cuts.collect(), hides_edits: state.meta().format < SAFEGUARDS_FORMAT }
     }
 
-    /// Strips a row of everything that depends on the progress of the removal, including the texts
-    /// of edits, whose message may be gone. Once anything was removed, exports are left out: their
-    /// hash chain is checked instead.
+    /// Strips a row of everything that depends on the progress of the removal. Once anything was
+    /// removed, exports are left out: their hash chain is checked instead.
     ///
     /// # Errors
     /// `Corrupt` if the row cannot be read.
     pub(crate) fn comparable(&self, row: Row) -> Result<Option<Row>, StoreError> {
-        if self.0.is_empty() || row.table != Table::History {
-            return Ok(self.0.is_empty().then_some(row));
+        if self.cuts.is_empty() || row.table != Table::History {
+            return Ok(self.cuts.is_empty().then_some(row));
         }
         let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
-        let Some(cut) = self.0.get(&conversation) else { return Ok(Some(row)) };
+        let Some(cut) = self.cuts.get(&conversation) else { return Ok(Some(row)) };
         let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
         if runs.last().is_none_or(|run| run.last_seq() <= cut.upto) {
             return Ok(None);
         }
         clear_upto(&mut runs, cut.upto);
-        let bodies = runs.iter_mut().flat_map(|run| &mut run.bodies);
-        bodies.filter(|body| body.kind == KIND_EDIT).for_each(|body| *body = body.deleted());
+        if self.hides_edits {
+            let bodies = runs.iter_mut().flat_map(|run| &mut run.bodies);
+            bodies.filter(|body| body.kind == KIND_EDIT).for_each(|body| *body = body.deleted());
+        }
         Ok(Some(Row { value: stored::encode_runs(&runs, index), ..row }))
     }
 }
@@ -176,6 +181,11 @@ impl Sweeper {
         self.installs != store.upkeep().installs() || !store.upkeep().adopted().is_empty()
     }
 
+    /// Makes the next sweep look at every conversation again.
+    pub(crate) fn restart(&mut self) {
+        self.swept.clear();
+    }
+
     /// Removes the messages in `removals`, which must come from a state that is committed to the
     /// store. Returns false if it stopped early because the history is pinned.
     ///
@@ -195,7 +205,7 @@ impl Sweeper {
         self.swept.retain(|id, _| !adopted.contains(id));
         // Without this, a crash could leave a state that still has these messages.
         store.persist().await?;
-        for (id, cut) in &removals.0 {
+        for (id, cut) in &removals.cuts {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
                 let Some(_removing) = upkeep.remove().await else { return Ok(false) };
                 let swept = self.step(store, *id, *cut).await?;

@@ -2,8 +2,8 @@
 //! have such tables.
 
 use super::record::{Row, Table};
-use super::{EditPlace, Matches, StoreError};
-use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
+use super::{Matches, StoreError};
+use crate::chat::ids::{ConversationId, DeviceId, Group};
 use crate::chat::link::LinkNumber;
 use crate::chat::message::Run;
 use crate::chat::write::{SentIndex, Write};
@@ -21,10 +21,6 @@ pub(super) type Peek<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), StoreError>;
 
 /// What a match costs in memory in addition to its text, in bytes.
 const MATCH_COST: usize = 256;
-
-/// Values of [`Table::Edits`]: whether the row indexes an edit or export, or a deletion.
-pub(super) const EDIT: &[u8] = &[1];
-pub(super) const DELETION: &[u8] = &[2];
 
 /// Ordered tables of rows.
 pub(super) trait Tables {
@@ -86,7 +82,12 @@ pub(super) const SMALL: [Table; 10] = [
 pub(super) const fn is_small(table: Table) -> bool {
     !matches!(
         table,
-        Table::History | Table::SentIndex | Table::HistoryIndex | Table::Exports | Table::Edits
+        Table::History
+            | Table::SentIndex
+            | Table::HistoryIndex
+            | Table::Exports
+            | Table::Edits
+            | Table::Changes
     )
 }
 
@@ -243,35 +244,15 @@ pub(super) fn sent_index(
     Ok(found)
 }
 
-/// See [`super::Store::edits`] and [`super::Store::deletions`]. `kind` is [`EDIT`] or [`DELETION`].
-pub(super) fn changes(
-    tables: &dyn Tables,
-    messages: &[MessageId],
-    kind: &[u8],
-) -> Result<Vec<EditPlace>, StoreError> {
-    let follows = |a: &MessageId, b: &MessageId| {
-        a.number.checked_add(1).is_some_and(|number| *b == MessageId { number, ..*a })
-    };
-    let key = |id, n| Bound::Included(stored::edits_key(id, ConversationId(n), n));
-    let mut all = Vec::new();
-    for ids in messages.chunk_by(follows) {
-        let Some((first, last)) = ids.first().zip(ids.last()) else { continue };
-        tables.scan(Table::Edits, (key(first, 0), key(last, u64::MAX)), &mut |key, value| {
-            let (conversation, seq) = stored::parse_edits_key(&key).map_err(unreadable)?;
-            let at = ids.partition_point(|id| stored::edits_key(id, conversation, seq) < key);
-            let found = ids.get(at).filter(|_| value == kind);
-            all.extend(found.map(|&message| EditPlace { message, conversation, seq }));
-            Ok(ControlFlow::Continue(()))
-        })?;
-    }
-    Ok(all)
+pub(super) fn has_exports(tables: &dyn Tables) -> Result<bool, StoreError> {
+    let (first, last) = (stored::exports_key(0, 0), stored::exports_key(u64::MAX, u64::MAX));
+    Ok(tables.last(Table::Exports, first, last)?.is_some())
 }
 
 /// See [`super::Store::exports_of`].
 pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
     let mut rows = Vec::new();
-    let (first, last) = (stored::exports_key(0, 0), stored::exports_key(u64::MAX, u64::MAX));
-    if tables.last(Table::Exports, first, last)?.is_none() {
+    if !has_exports(tables)? {
         return Ok(rows);
     }
     for index in entries {

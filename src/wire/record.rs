@@ -90,10 +90,13 @@ pub enum Table {
     Edits = 14,
     /// One row, once the history was sharded: which servers hold which part.
     Shards = 15,
+    /// Edits and deletions: like [`Table::Edits`], but first by their kind and the message's origin,
+    /// so that a lookup reads only what it returns. A store makes these rows itself.
+    Changes = 31,
 }
 
 impl Table {
-    /// In the order of their numbers; without [`Table::Edits`], whose rows never leave a store.
+    /// In the order of their numbers; without those whose rows never leave a store.
     pub const ALL: [Self; 14] = [
         Self::Meta,
         Self::Users,

@@ -48,7 +48,7 @@ pub fn rows(log_index: u64, write: &Write) -> Vec<Row> {
     }
 }
 
-/// Decodes a row of any table but [`Table::HistoryIndex`] and [`Table::Edits`]. Fails if its key
+/// Decodes a row of any table but [`Table::HistoryIndex`] and those of changes. Fails if its key
 /// and value disagree.
 pub fn write_of(row: &Row) -> Result<Write, WireError> {
     let value = row.value.clone();
@@ -110,13 +110,21 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             let key = mark_key(member.room, member.user);
             (Write::RoomMember(member), key)
         }
-        Table::HistoryIndex | Table::Edits => return Err(WireError::Field("table")),
+        Table::HistoryIndex | Table::Edits | Table::Changes => {
+            return Err(WireError::Field("table"));
+        }
     };
     if key == row.key { Ok(write) } else { Err(WireError::Field("row key")) }
 }
 
 fn value<'a, W, M: From<&'a W> + prost::Message>(write: &'a W) -> Bytes {
     convert::write(&M::from(write))
+}
+
+/// The format in a value of [`Table::Meta`], even if its other fields are of a newer version.
+#[must_use]
+pub(crate) fn format_in(meta: Bytes) -> Option<u32> {
+    convert::read::<pb::MetaRow>(meta).ok().map(|meta| meta.format)
 }
 
 fn read_value<M, W>(value: Bytes) -> Result<W, WireError>

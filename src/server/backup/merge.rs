@@ -204,6 +204,7 @@ impl Merge {
         self.buffered = 0;
         let adoption = wait(Adoption::begin(&*self.store));
         for (conversation, values) in std::mem::take(&mut self.buffer) {
+            let removed_upto = self.state.removed_upto(conversation);
             let mut bytes = 0;
             let pages = values.split_inclusive(|(_, value)| {
                 bytes = value.len() + if bytes < limits::SNAPSHOT_PAGE { bytes } else { 0 };
@@ -211,7 +212,7 @@ impl Merge {
             });
             for page in pages {
                 // Rows that are not written remain a gap, which `finish` reports.
-                wait(adoption.write(conversation, page.to_vec()))?;
+                wait(adoption.write(conversation, page.to_vec(), removed_upto))?;
             }
         }
         Ok(())

@@ -8,8 +8,9 @@ use crate::chat::shards::Slots;
 use crate::chat::write::{Meta, Write};
 use crate::limits;
 use crate::server::gather::{Merger, Pinned};
-use crate::store::Store;
 use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::shards::history_values;
+use crate::store::{Store, clear_deleted};
 use crate::wire::peer::export::ExportPlace;
 use crate::wire::stored;
 use bytes::Bytes;
@@ -34,18 +35,24 @@ pub(crate) struct BackupOptions {
 
 /// Where the messages come from.
 pub(super) enum History {
-    /// The store of a stopped server, and how far it has been read.
-    Stored(Arc<dyn Store>, Option<ExportPlace>),
+    /// The store of a stopped server, its complete slots, and how far it has been read.
+    Stored {
+        store: Arc<dyn Store>,
+        complete: Slots,
+        after: Option<ExportPlace>,
+    },
     Gathered(Box<Merger<Pinned>>),
 }
 
 impl History {
     async fn next(&mut self, upto: u64) -> Result<Option<Vec<Row>>, BackupError> {
         match self {
-            Self::Stored(store, after) => {
-                let (rows, last) = store.export(*after, upto, limits::SNAPSHOT_PAGE).await?.unzip();
-                *after = last;
-                Ok(rows)
+            Self::Stored { store, complete, after } => {
+                let page = store.export(*after, upto, limits::SNAPSHOT_PAGE).await?;
+                let Some((mut rows, last)) = page else { return Ok(None) };
+                *after = Some(last);
+                clear_deleted(&**store, *complete, history_values(&mut rows)).await?;
+                Ok(Some(rows))
             }
             Self::Gathered(merger) => Ok(merger.next().await?),
         }

@@ -35,7 +35,8 @@ async fn catch_up_and_back_up(
     let shards = state.read(|r| r.state.shards().clone());
     let (missing, incomplete) = (!shards.held_by(store.identity().raft_id), shards.incomplete);
     let about = BackupOptions { at_ms: now_ms(), offline: true, stale: true, missing, incomplete };
-    let history = History::Stored(Arc::clone(&store), None);
+    let complete = !missing - incomplete;
+    let history = History::Stored { store: Arc::clone(&store), complete, after: None };
     Source::new(&*store, &replica.checkpoint(), replica.state_rows(), history, &about)
 }
 

@@ -7,8 +7,8 @@ use crate::raft::node::Node;
 use crate::raft::{PeerRequest, Topic};
 use crate::server::context::{ServerContext, lock};
 use crate::server::replica::StateReader;
-use crate::store::shards::filter_page;
-use crate::store::{HistoryPin, Store, StoreError};
+use crate::store::shards::{filter_page, history_values};
+use crate::store::{HistoryPin, Store, StoreError, clear_deleted};
 use crate::wire::peer::export::{ExportPage, ExportRange, ExportRequest};
 use futures::{StreamExt, stream};
 use std::collections::BTreeMap;
@@ -72,14 +72,17 @@ impl Holder {
         range: ExportRange,
         with_common: bool,
     ) -> Result<ExportPage, StoreError> {
-        let before = range.slots & self.held().await;
+        let held = self.held().await;
+        let before = range.slots & held;
         if before.is_empty() && !with_common {
             return Ok(ExportPage::default());
         }
         let page = self.store.export(range.after, range.upto, limits::SNAPSHOT_PAGE).await?;
         let (rows, last) = page.unzip();
-        let rows =
-            filter_page(&*self.store, range.slots, with_common, rows.unwrap_or_default()).await?;
+        let mut rows = rows.unwrap_or_default();
+        let complete = held - self.state.read(|r| r.state.shards().incomplete);
+        clear_deleted(&*self.store, complete, history_values(&mut rows)).await?;
+        let rows = filter_page(&*self.store, range.slots, with_common, rows).await?;
         Ok(ExportPage { slots: before & self.held().await, rows, last, ..ExportPage::default() })
     }
 

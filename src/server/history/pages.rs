@@ -5,9 +5,10 @@ use super::holders::Urgency;
 use super::{History, HistoryError, Values};
 use crate::chat::ids::{ConversationId, DeviceId, Group, UserId};
 use crate::chat::message::Run;
-use crate::chat::shards::{range_of, ranges, slot_of};
+use crate::chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use crate::chat::space::placeholders;
 use crate::limits;
+use crate::store::clear_deleted;
 use crate::wire::peer::history::{HistoryAnswer, Read, Span};
 use crate::wire::stored;
 
@@ -81,14 +82,29 @@ impl History {
         let slot = slot_of(span.conversation, span.from);
         let may_be_lost = self.holding().incomplete.contains(slot);
         let request = self.request(Read::Page(span));
-        let accept = move |answer: HistoryAnswer| start_of(answer, span, may_be_lost);
-        match self.read_slot(slot, &request, Urgency::Page, &accept).await {
-            // This server may be copying the slot.
-            Err(HistoryError::NoHolder) => {
-                accept(self.read_here(&request).await?).ok_or(HistoryError::NoHolder)
-            }
-            result => result,
+        let accept = move |answer: HistoryAnswer| {
+            let is_complete = answer.held.contains(slot) && !may_be_lost;
+            Some((start_of(answer, span, may_be_lost)?, is_complete))
+        };
+        let (mut start, is_complete) =
+            match self.read_slot(slot, &request, Urgency::Page, &accept).await {
+                // This server may be copying the slot.
+                Err(HistoryError::NoHolder) if self.keeps(slot) => {
+                    accept(self.read_here(&request).await?).ok_or(HistoryError::NoHolder)?
+                }
+                result => result?,
+            };
+        if !is_complete && let FirstMessage::Stored(values) = &mut start {
+            self.catch_up(request.applied).await?;
+            let values = values.iter_mut().map(|(_, value)| value).collect();
+            clear_deleted(&*self.store, Slots::NONE, values).await?;
         }
+        Ok(start)
+    }
+
+    fn keeps(&self, slot: Slot) -> bool {
+        let raft_id = self.store.identity().raft_id;
+        self.state.read(|r| r.state.shards().kept_by(raft_id).contains(slot))
     }
 
     /// Stand-ins for the lost messages at the start of a span. They get the time and log index of
@@ -151,7 +167,6 @@ impl History {
 mod tests {
     use super::*;
     use crate::chat::ids::ClusterId;
-    use crate::chat::shards::Slots;
 
     const SPAN: Span = Span { conversation: ConversationId(1), from: 5, to: 20, max_bytes: 1000 };
 

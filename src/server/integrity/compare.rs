@@ -58,6 +58,8 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
             result.rows += own.rows;
             if own.parts.is_empty() || disputes.values().any(|all| is_outvoted(all, *id)) {
                 result.differs.push(format!("messages of log entries {from} to {to}"));
+            } else if own.has_deleted_text {
+                result.differs.push(format!("deleted text of log entries {from} to {to}"));
             }
         }
     }
@@ -167,22 +169,28 @@ mod tests {
         (found.verdict, differ.map(|node| node.id.as_str()).collect(), found.skipped.len())
     }
 
-    /// Five servers with these hashes of one slot; `-`: the server does not hold it.
+    /// Five servers with these hashes of one slot; `-`: the server does not hold it. A final `!`:
+    /// server 4 has deleted text.
     struct OneSlot(&'static str);
 
     impl Servers for OneSlot {
         async fn ask(&self, node_id: u32, _: DigestRequest) -> io::Result<Digests> {
             let hash = self.0.chars().nth(node_id as usize - 1).filter(|hash| *hash != '-');
             let slots = hash.map(|hash| (7, hash.to_string())).into_iter().collect();
-            Ok(Digests { parts: [Default::default()].into(), rows: node_id.into(), slots })
+            let has_deleted_text = hash.is_none() && self.0.ends_with('!') && node_id == 4;
+            let parts = [Default::default()].into();
+            Ok(Digests { parts, rows: node_id.into(), slots, has_deleted_text })
         }
     }
 
     #[tokio::test]
     async fn the_holders_of_a_slot_decide_and_a_tie_replaces_none() {
-        for (hashes, differ, replaces) in
-            [("aa---", "", false), ("-ab-a", "3", true), ("a--b-", "14", false)]
-        {
+        for (hashes, differ, replaces) in [
+            ("aa---", "", false),
+            ("aa---!", "4", true),
+            ("-ab-a", "3", true),
+            ("a--b-", "14", false),
+        ] {
             let found = compare(&OneSlot(hashes), &[1, 2, 3, 4, 5], 100).await;
             let nodes = found.nodes.iter().filter(|node| !node.differs.is_empty());
             assert_eq!(nodes.map(|node| node.id.as_str()).collect::<String>(), differ);

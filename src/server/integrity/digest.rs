@@ -12,7 +12,7 @@ use crate::server::gather::Holder;
 use crate::server::replica::StateReader;
 use crate::store::record::{Row, Table};
 use crate::store::shards::filter_page;
-use crate::store::{Removals, Store, StoreError};
+use crate::store::{Removals, Store, StoreError, keeps_deleted_text};
 use crate::wire::{log, stored};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -59,6 +59,9 @@ pub(crate) struct Digests {
     /// Of a sharded history: a hash for each slot that the server held throughout the read.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub slots: BTreeMap<Slot, String>,
+    /// Some row has text that the server's own history deletes, in whichever slot.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_deleted_text: bool,
 }
 
 /// An order-independent hash of rows, since each kind of store has its own order.
@@ -143,11 +146,13 @@ async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, 
     let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
     let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));
     let (mut sum, mut rows) = (RowSum::default(), 0);
+    let mut has_deleted_text = false;
     while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
         after = Some(last);
         let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
         let page = page.collect::<Result<Vec<Row>, _>>()?;
         rows += page.len() as u64;
+        has_deleted_text = has_deleted_text || keeps_deleted_text(&*ctx.store, &page).await?;
         // Index rows follow the row that they refer to.
         let mut slots = Vec::new();
         for row in page.iter().take_while(|_| !held.is_empty()) {
@@ -162,7 +167,8 @@ async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, 
     }
     held = held & own.held().await;
     let slots = held.iter().map(|slot| (slot, sums.entry(slot).or_default().hex())).collect();
-    Ok(Digests { parts: BTreeMap::from([(HISTORY.to_owned(), sum.hex())]), rows, slots })
+    let parts = BTreeMap::from([(HISTORY.to_owned(), sum.hex())]);
+    Ok(Digests { parts, rows, slots, has_deleted_text })
 }
 
 /// The slots in which a row of history has messages.

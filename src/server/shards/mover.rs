@@ -8,9 +8,9 @@ use crate::chat::message::Run;
 use crate::chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use crate::server::context::ServerContext;
 use crate::server::history;
-use crate::store::StoreError;
 use crate::store::disk::DiskRoom;
 use crate::store::shards::{Adoption, Shed, shed};
+use crate::store::{Recheck, StoreError};
 use crate::wire::stored;
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -36,8 +36,14 @@ type Range = (ConversationId, (u64, u64));
 
 /// Runs until the store fails.
 pub(super) async fn run(ctx: &ServerContext) -> StoreError {
-    let (map, dropped) = Default::default();
-    let mut mover = Mover { ctx, map, dropped, reclaim_at: None, due_at: Instant::now() };
+    let mut mover = Mover {
+        ctx,
+        map: ShardMap::default(),
+        dropped: Slots::NONE,
+        recheck: Recheck::default(),
+        reclaim_at: None,
+        due_at: Instant::now(),
+    };
     // The last process may have dropped messages without freeing their space.
     mover.reclaim_at = (!mover.has_room()).then(Instant::now);
     loop {
@@ -59,6 +65,7 @@ struct Mover<'a> {
     map: ShardMap,
     /// Slots of which the store has nothing to drop under the current plan.
     dropped: Slots,
+    recheck: Recheck,
     reclaim_at: Option<Instant>,
     /// When the rate allows the next step.
     due_at: Instant,
@@ -73,7 +80,14 @@ impl Mover<'_> {
         self.map = map;
         let Some(&own) = self.map.server(ctx.store.identity().raft_id) else { return Ok(()) };
         self.copy(own.raft_id, own.wanted - own.held).await?;
-        self.drop_others(own.wanted | own.held).await?;
+        let (kept, began) = (own.wanted | own.held, std::time::Instant::now());
+        if (kept | self.dropped) == Slots::ALL && self.recheck.is_due(&*ctx.store) {
+            self.dropped = Slots::NONE;
+            self.drop_others(kept).await?;
+            self.recheck.done(began);
+        } else {
+            self.drop_others(kept).await?;
+        }
         // Freeing space rewrites the whole history, so it waits for the last surplus copy.
         let is_last = (own.held - own.wanted).is_empty() || !self.has_room();
         if is_last && self.reclaim_at.is_some_and(|at| at <= Instant::now()) {
@@ -131,7 +145,8 @@ impl Mover<'_> {
                 let Ok(page) = page else { return Ok(false) };
                 let Some(last) = end_of(&page) else { return Ok(false) };
                 let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
-                if adoption.write(id, page).await? {
+                let removed_upto = ctx.setup.state.read(|r| r.state.removed_upto(id));
+                if adoption.write(id, page, removed_upto).await? {
                     ctx.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
                     from = last + 1;
                 }

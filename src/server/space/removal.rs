@@ -3,7 +3,7 @@
 use super::POLL_INTERVAL;
 use crate::clock::now_ms;
 use crate::server::context::ServerContext;
-use crate::store::{Removals, StoreError, Sweeper};
+use crate::store::{Recheck, Removals, StoreError, Sweeper};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -16,8 +16,14 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Runs until the store fails.
 pub(super) async fn run(ctx: &ServerContext) -> StoreError {
-    let (sweeper, reclaim_at) = (Sweeper::default(), Instant::now());
-    let mut remover = Remover { ctx, sweeper, removed: 0, has_garbage: false, reclaim_at };
+    let mut remover = Remover {
+        ctx,
+        sweeper: Sweeper::default(),
+        recheck: Recheck::default(),
+        removed: 0,
+        has_garbage: false,
+        reclaim_at: Instant::now(),
+    };
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         match remover.sweep().await {
@@ -37,6 +43,7 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
 struct Remover<'a> {
     ctx: &'a ServerContext,
     sweeper: Sweeper,
+    recheck: Recheck,
     /// The state's count of removed messages at the last complete sweep.
     removed: u64,
     has_garbage: bool,
@@ -46,17 +53,23 @@ struct Remover<'a> {
 impl Remover<'_> {
     async fn sweep(&mut self) -> Result<(), StoreError> {
         let (ctx, store) = (self.ctx, &*self.ctx.store);
-        let due = ctx.setup.state.read(|r| {
-            let removed = r.state.meta().space.removed;
-            let is_due = removed != self.removed || self.sweeper.is_outdated(store);
-            (is_due && removed > 0).then(|| (Removals::of(&r.state), removed, r.applied))
-        });
-        let Some((removals, removed, applied)) = due else { return Ok(()) };
-        self.removed = 0;
+        let (removed, began) =
+            (ctx.setup.state.read(|r| r.state.meta().space.removed), Instant::now());
         let behind = &store.upkeep().behind_since_ms;
-        if behind.load(Ordering::Relaxed) == 0 {
-            behind.store(now_ms(), Ordering::Relaxed);
+        if removed == 0 {
+            return Ok(());
+        } else if removed != self.removed || self.sweeper.is_outdated(store) {
+            self.removed = 0;
+            if behind.load(Ordering::Relaxed) == 0 {
+                behind.store(now_ms(), Ordering::Relaxed);
+            }
+        } else if self.recheck.is_due(store) {
+            self.sweeper.restart();
+        } else {
+            return Ok(());
         }
+        let is_recheck = self.removed > 0;
+        let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));
         if ctx.node.wait_applied(applied, POLL_INTERVAL).await
             && self.sweeper.sweep(store, &removals).await?
         {
@@ -67,6 +80,9 @@ impl Remover<'_> {
                 removed,
                 "the store has no removed messages"
             );
+        }
+        if is_recheck {
+            self.recheck.done(began);
         }
         if let Some(index) = self.sweeper.last_entry.take() {
             ctx.node.discard_log(index);

@@ -1,11 +1,13 @@
 //! No store returns the text of a deleted message.
 
 use super::{StoreKind, catch_up, exported, same};
+use crate::chat::ids::{ClusterId, MessageId};
 use crate::chat::link::chain_hash;
+use crate::chat::message::Body;
 use crate::chat::shards::Slots;
 use crate::store::Store;
 use crate::store::memory::Memory;
-use crate::store::samples::{EAST, SECRET, Sample, take_all};
+use crate::store::samples::{EAST, SECRET, Sample, take, take_all, texts};
 use crate::wire::stored;
 
 /// Checks that no text is left, and that the exports have the hashes that they had.
@@ -73,4 +75,51 @@ pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &St
     catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;
     same(&source, &*target, &sample).await;
+}
+
+/// There are more edits than one answer of a database holds, and more deletions than messages.
+pub(super) async fn a_deletion_finds_every_edit(place: &StoreKind) {
+    place.calm();
+    let (store, mut sample) = (place.open().await, Sample::new());
+    take_all(&*store, sample.secrets()).await;
+    let ids = [1, 2].map(|number| sample.message(number));
+    let edits = ids.map(|id| vec![Body::edit(SECRET, id); 200]).concat();
+    take_all(&*store, (0..6).map(|_| sample.send_bodies(edits.clone())).collect()).await;
+    assert_eq!(store.edits(&ids).await.unwrap().len(), 2401);
+    for _ in 0..3 {
+        take(&*store, sample.send_bodies(ids.map(Body::deletion).into())).await.unwrap();
+        take(&*store, sample.send_bodies(vec![Body::edit(SECRET, ids[1])])).await.unwrap();
+    }
+    let all = texts(store.history(sample.conversation(), 1, u64::MAX, usize::MAX).await.unwrap());
+    assert_eq!(all.len(), 2412);
+    assert_eq!(all.iter().find(|(_, text)| text != "deleted"), None);
+}
+
+#[tokio::test]
+async fn a_change_reads_no_more_rows_after_many_earlier_ones() {
+    type Make = fn(MessageId, u8) -> Body;
+    let edit: Make = |id, _| Body::edit("edit", id);
+    let deletion: Make = |id, _| Body::deletion(id);
+    let of_another_origin: Make =
+        |id, round| Body::deletion(MessageId { origin: ClusterId([round + 2; 16]), ..id });
+    for kinds in [
+        &[edit][..],
+        &[deletion],
+        &[edit, deletion],
+        &[edit, of_another_origin],
+        &[deletion, edit, edit],
+    ] {
+        let (store, mut sample) = (Memory::new(1), Sample::new());
+        take_all(&store, sample.secrets()).await;
+        let mut costs = Vec::new();
+        for round in 0..40 {
+            let before = store.rows_read();
+            for make in kinds {
+                let bodies = vec![make(sample.message(1), round); 5];
+                take(&store, sample.send_bodies(bodies)).await.unwrap();
+            }
+            costs.push(store.rows_read() - before);
+        }
+        assert!(costs[1] > 0 && costs[39] <= costs[1], "{costs:?}");
+    }
 }

@@ -2,9 +2,11 @@
 
 use super::deletions::{check, with_an_unplaced_secret};
 use super::{StoreKind, catch_up, exported, filled};
+use crate::chat::command::Command;
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Body;
 use crate::chat::shards::Slots;
+use crate::chat::state::SAFEGUARDS_FORMAT;
 use crate::store::memory::Memory;
 use crate::store::record::Table;
 use crate::store::samples::{Sample, device, take, take_all, texts};
@@ -108,6 +110,23 @@ pub(super) async fn a_late_edit_does_not_depend_on_the_sweep(place: &StoreKind) 
         take(store, edits.clone()).await.unwrap();
         let page = store.history(sample.conversation(), 5, 6, 1).await.unwrap();
         assert_eq!(texts(page), [(5, "late".into()), (6, "late".into())]);
+    }
+}
+
+#[test]
+fn the_text_of_an_edit_is_compared_after_a_cut() {
+    let mut sample = Sample::new();
+    sample.secrets();
+    let rows = ["one", "other"].map(|text| {
+        let edit = sample.clone().send_bodies(vec![Body::edit(text, sample.message(2))]);
+        edit.rows.into_iter().find(|row| row.table == Table::History).unwrap()
+    });
+    sample.cut(|_, _| 1);
+    for (format, differs) in [(SAFEGUARDS_FORMAT - 1, false), (SAFEGUARDS_FORMAT, true)] {
+        sample.state.apply(1, &[Command::SetFormat(format)]);
+        let removals = Removals::of(&sample.state);
+        let [one, other] = rows.clone().map(|row| removals.comparable(row).unwrap());
+        assert_eq!(one != other, differs, "format {format}");
     }
 }
 

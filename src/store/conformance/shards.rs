@@ -7,11 +7,12 @@ use super::{StoreKind, catch_up, exported, same};
 use crate::chat::ids::ConversationId;
 use crate::chat::message::Body;
 use crate::chat::shards::{RANGE_MESSAGES, Slot, Slots, slot_of};
+use crate::store::history_row::HistoryRow;
 use crate::store::memory::Memory;
 use crate::store::record::{Row, Table};
 use crate::store::samples::{Sample, SampleEntry, device, shed_all, take, take_all, texts};
-use crate::store::shards::{Adoption, Shed, filter_page, shed};
-use crate::store::{Removals, Store, Sweeper};
+use crate::store::shards::{Adoption, Shed, filter_page, history_values, shed};
+use crate::store::{Removals, Store, Sweeper, clear_deleted, keeps_deleted_text};
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -55,7 +56,7 @@ pub(super) async fn a_history_with_gaps_is_read(place: &StoreKind) {
     pair.take(vec![sample.found(), sample.shard(Slots::NONE)]).await;
     pair.take((0..5).map(|_| sample.send(&["disk", "full"])).collect()).await;
     let some = values(&pair.full, id).await.into_iter().skip(1).step_by(2).collect();
-    assert!(Adoption::begin(&*pair.part).await.write(id, some).await.unwrap());
+    assert!(Adoption::begin(&*pair.part).await.write(id, some, 0).await.unwrap());
     let store = place.reopen(pair.part).await;
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
     assert_eq!(store.durably_applied(), 6);
@@ -90,24 +91,54 @@ pub(super) async fn copies_lose_what_was_deleted_since(place: &StoreKind) {
     let store = place.reopen(pair.part).await;
     let adoption = Adoption::begin(&*store).await;
     for (id, values) in copies.iter().chain(&copies).cloned() {
-        assert!(adoption.write(id, values).await.unwrap());
+        assert!(adoption.write(id, values, 0).await.unwrap());
     }
     same(&pair.full, &*store, &sample).await;
 }
 
-/// A row that is rebuilt from the log has the text of an edit that came after the deletion.
+/// A row that is rebuilt from the log has the text of an edit that came after the deletion. It keeps
+/// it once retention has cut the deletion off, as in a commit, although the store still has that.
 #[tokio::test]
-async fn a_rebuilt_late_edit_loses_its_text() {
-    let (store, mut sample) = (Memory::new(1), Sample::new());
-    let mut steps = [sample.secrets(), sample.deletions()].concat();
-    let mut late = sample.send_bodies(vec![Body::edit("secret", sample.message(1))]);
-    let rows = late.rows.drain(..).filter(|row| row.table == Table::History);
-    let copy = rows.map(|row| (8, row.value)).collect();
-    steps.push(SampleEntry { writes: Vec::new(), ..late });
-    take_all(&store, steps).await;
-    assert!(Adoption::begin(&store).await.write(sample.conversation(), copy).await.unwrap());
-    let last = texts(values(&store, sample.conversation()).await).pop();
-    assert_eq!(last, Some((8, "deleted".into())));
+async fn a_copied_late_edit_loses_its_text_unless_the_deletion_is_cut_off() {
+    for (removed_upto, text) in [(0, "deleted"), (3, "deleted"), (4, "secret")] {
+        let (store, mut sample) = (Memory::new(1), Sample::new());
+        let mut steps = [sample.secrets(), sample.deletions()].concat();
+        let mut late = sample.send_bodies(vec![Body::edit("secret", sample.message(1))]);
+        let rows = late.rows.drain(..).filter(|row| row.table == Table::History);
+        let (id, copy) = (sample.conversation(), rows.map(|row| (8, row.value)).collect());
+        steps.push(SampleEntry { writes: Vec::new(), ..late });
+        take_all(&store, steps).await;
+        assert!(Adoption::begin(&store).await.write(id, copy, removed_upto).await.unwrap());
+        assert_eq!(texts(values(&store, id).await).pop(), Some((8, text.into())));
+    }
+}
+
+/// Rows come back after their deletion, as with a late insert. One of them also has an edit that is
+/// not deleted, so it stays.
+pub(super) async fn a_restored_row_shows_no_deleted_text_and_is_dropped(place: &StoreKind) {
+    place.calm();
+    let (store, mut sample) = (place.open().await, Sample::new());
+    let (store, id) = (&*store, sample.conversation());
+    let mut steps = vec![sample.found(), sample.shard(Slots::NONE), sample.send(&["secret", "a"])];
+    let [edit, other] = ["secret", "b"].map(|text| Body::edit(text, sample.message(2)));
+    steps.push(sample.send_bodies(vec![edit]));
+    steps.push(sample.send_bodies(vec![Body::text("secret"), other]));
+    take_all(store, steps).await;
+    let late = HistoryRow::decode_all(values(store, id).await).unwrap();
+    let deletions = [1, 3, 4].map(|number| Body::deletion(sample.message(number)));
+    let read_earlier = exported(store, None).await;
+    take(store, sample.send_bodies(deletions.into())).await.unwrap();
+    assert!(!keeps_deleted_text(store, &read_earlier).await.unwrap());
+    let clean = exported(store, None).await;
+
+    store.adopt(late.into_iter().flat_map(HistoryRow::encode).collect()).await.unwrap();
+    let mut rows = exported(store, None).await;
+    assert!(keeps_deleted_text(store, &rows).await.unwrap());
+    clear_deleted(store, Slots::NONE, history_values(&mut rows)).await.unwrap();
+    assert_eq!(rows, clean);
+    shed_all(store, &sample, Slots::NONE).await;
+    assert_eq!(firsts(store, id).await, [4, 6]);
+    assert!(!keeps_deleted_text(store, &exported(store, None).await).await.unwrap());
 }
 
 pub(super) async fn copies_wait_for_their_entries_and_are_swept(place: &StoreKind) {
@@ -117,13 +148,13 @@ pub(super) async fn copies_wait_for_their_entries_and_are_swept(place: &StoreKin
     pair.take(vec![sample.found(), sample.shard(Slots::NONE), sample.send(&["old"])]).await;
     take_all(&pair.full, vec![sample.send(&["new"]), sample.cut(|_, _| 1)]).await;
     let (adoption, copy) = (Adoption::begin(store).await, values(&pair.full, id).await);
-    assert!(!adoption.write(id, copy.clone()).await.unwrap(), "not committed here");
+    assert!(!adoption.write(id, copy.clone(), 0).await.unwrap(), "not committed here");
     catch_up(&pair.full, store, &sample, Slots::NONE).await;
-    assert!(!adoption.write(id, copy.clone()).await.unwrap(), "a snapshot came between");
+    assert!(!adoption.write(id, copy.clone(), 0).await.unwrap(), "a snapshot came between");
     assert_eq!(values(store, id).await, []);
     let (mut sweeper, removals) = (Sweeper::default(), Removals::of(&sample.state));
     assert!(sweeper.sweep(store, &removals).await.unwrap() && !sweeper.is_outdated(store));
-    assert!(Adoption::begin(store).await.write(id, copy).await.unwrap());
+    assert!(Adoption::begin(store).await.write(id, copy, 0).await.unwrap());
     assert!(sweeper.is_outdated(store) && sweeper.sweep(store, &removals).await.unwrap());
     assert_eq!(texts(values(store, id).await), [(2, "new".into())]);
 }
@@ -191,7 +222,7 @@ async fn moves(place: &StoreKind, rng: &mut StdRng, rounds: u32) {
         catch_up(&pair.full, &*pair.part, &sample, pair.kept).await;
         let store = &*pair.part;
         for (id, values) in copies {
-            assert!(Adoption::begin(store).await.write(id, values).await.unwrap());
+            assert!(Adoption::begin(store).await.write(id, values, 0).await.unwrap());
         }
         shed_all(store, &sample, pair.kept).await;
         if round == rounds - 1 {

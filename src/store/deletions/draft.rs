@@ -1,28 +1,24 @@
 //! Carries out deletions on copies of rows. Each row is read, decoded and encoded once, however
 //! many of its messages are deleted.
 
-use super::{Change, ChangeKind, Cleared, clear_exported, of_kind, stored_deletions};
-use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
-use crate::chat::message::{Body, KIND_EDIT};
-use crate::chat::write::SentIndex;
+use super::known::{KnownDeletions, PORTION, places, positions};
+use super::{Change, ChangeKind, Cleared, Lookup, clear_exported, of_kind};
+use crate::chat::ids::{DeviceId, MessageId};
 use crate::store::history_row::HistoryRow;
 use crate::store::record::{Row, Table};
 use crate::store::tables::unreadable;
-use crate::store::{Store, StoreError};
+use crate::store::{Position, Store, StoreError};
 use crate::wire::stored;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A conversation and a seq in it.
-type Position = (ConversationId, u64);
-
 /// Copies of new and stored rows, on which deletions are carried out.
 pub(super) struct Draft<'a> {
     store: &'a dyn Store,
-    /// Rows by their last message, each with the seqs that have lost their content.
-    history: BTreeMap<Position, (HistoryRow, BTreeSet<u64>)>,
-    /// By device, group and last number.
-    sent: BTreeMap<(DeviceId, Group, u64), SentIndex>,
+    deletions: KnownDeletions,
+    /// The first messages of the rows of history that are done, and the rows that have changed.
+    done: BTreeSet<Position>,
+    cleared: Vec<Cleared>,
     /// Values of exports by key.
     exports: BTreeMap<Bytes, Bytes>,
     /// Deleted messages, and the log entries whose exports may have them.
@@ -34,124 +30,76 @@ pub(super) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(store: &'a dyn Store, rows: &[Row]) -> Result<Self, StoreError> {
-        let (history, sent, exports, deleted, entries, written) = Default::default();
-        let mut draft = Self { store, history, sent, exports, deleted, entries, written };
-        for row in rows {
-            let value = row.value.clone();
-            match row.table {
-                Table::History => draft.add_row(HistoryRow::decode(value)?),
-                Table::Exports => drop(draft.exports.insert(row.key.clone(), value)),
-                _ => {}
-            }
+    /// `earlier` are deletions that the store has carried out.
+    pub(super) fn new(store: &'a dyn Store, earlier: KnownDeletions) -> Self {
+        Self {
+            store,
+            deletions: earlier,
+            done: BTreeSet::new(),
+            cleared: Vec::new(),
+            exports: BTreeMap::new(),
+            deleted: BTreeSet::new(),
+            entries: BTreeSet::new(),
+            written: BTreeSet::new(),
         }
-        Ok(draft)
     }
 
-    fn add_row(&mut self, row: HistoryRow) {
-        let sent = row.runs.iter().map(SentIndex::of);
-        self.sent.extend(sent.map(|sent| ((sent.device, sent.group, sent.last_number), sent)));
-        self.history.entry((row.conversation, row.last)).or_insert((row, BTreeSet::new()));
-    }
-
-    /// Deletes messages and their stored edits. The store may have the edits without the message.
-    pub(super) async fn delete(&mut self, changes: &[Change]) -> Result<(), StoreError> {
-        self.written.extend(of_kind(changes, ChangeKind::Deleted).map(|one| one.id));
-        let mut by_message: BTreeMap<MessageId, Vec<Change>> = BTreeMap::new();
-        for &deletion in of_kind(changes, ChangeKind::Deletion) {
-            by_message.entry(deletion.message).or_default().push(deletion);
-            let Some(position) = self.position(deletion.message).await? else { continue };
-            let is_meant = move |id: MessageId, author: UserId, _: &Body| {
-                id == deletion.message && deletion.may_delete(position.0, author)
-            };
-            self.clear(position, deletion.seq, is_meant).await?;
-        }
-        if by_message.is_empty() {
-            return Ok(());
-        }
-        let ids: Vec<MessageId> = by_message.keys().copied().collect();
-        let mut edits = self.store.edits(&ids).await?;
-        edits.retain(|edit| edit.conversation.link().is_none());
-        for edit in edits {
-            for deletion in by_message.get(&edit.message).cloned().unwrap_or_default() {
-                let is_edit = move |_: MessageId, sender: UserId, body: &Body| {
-                    let refers = body.kind == KIND_EDIT && body.refers_to == Some(edit.message);
-                    refers && deletion.may_delete(edit.conversation, sender)
-                };
-                self.clear((edit.conversation, edit.seq), deletion.seq, is_edit).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Removes the texts of new edits whose messages are deleted: an edit may arrive after the
-    /// deletion, from another device.
-    pub(super) async fn check_edits(&mut self, changes: &[Change]) -> Result<(), StoreError> {
-        let ids: Vec<_> = of_kind(changes, ChangeKind::Edit).map(|edit| edit.message).collect();
-        if ids.is_empty() {
-            return Ok(());
-        }
-        let mut deletions = stored_deletions(self.store, &ids).await?;
-        for deletion in of_kind(changes, ChangeKind::Deletion) {
-            deletions.entry(deletion.message).or_default().push(*deletion);
-        }
-        for edit in of_kind(changes, ChangeKind::Edit) {
-            if deletions.get(&edit.message).into_iter().flatten().any(|one| one.covers(edit)) {
-                self.clear((edit.conversation, edit.seq), edit.seq, |_, _, _| true).await?;
-            }
-        }
-        Ok(())
-    }
-
-    async fn position(&self, message: MessageId) -> Result<Option<Position>, StoreError> {
-        let MessageId { device, group, number, .. } = message;
-        let next = self.sent.range((device, group, number)..=(device, group, u64::MAX)).next();
-        let found = match next {
-            Some((_, sent)) if sent.first_number <= number => Some(*sent),
-            _ => self.store.sent_index(device, group, number).await?,
-        };
-        Ok(found.map(|sent| (sent.conversation, sent.first_seq + (number - sent.first_number))))
-    }
-
-    fn row_at(&mut self, (id, seq): Position) -> Option<&mut (HistoryRow, BTreeSet<u64>)> {
-        let (_, next) = self.history.range_mut((id, seq)..=(id, u64::MAX)).next()?;
-        (next.0.first <= seq).then_some(next)
-    }
-
-    /// Removes the content of the message at `position`, if `is_meant` accepts it. Skips a row that
-    /// begins after the seq `by`: such a row can only have come early with a snapshot.
-    async fn clear(
+    /// Deletes messages and their edits, in the `new` rows and in the store. The store may have the
+    /// edits without the message.
+    pub(super) async fn delete(
         &mut self,
-        position: Position,
-        by: u64,
-        is_meant: impl Fn(MessageId, UserId, &Body) -> bool + Send,
+        changes: &[Change],
+        new: &[Row],
     ) -> Result<(), StoreError> {
-        let (conversation, seq) = position;
-        if self.row_at(position).is_none() {
-            let page = self.store.history(conversation, seq, seq, 1).await?;
-            HistoryRow::decode_all(page)?.into_iter().for_each(|row| self.add_row(row));
+        self.written.extend(of_kind(changes, ChangeKind::Deleted).map(|one| one.id));
+        // The edits before an earlier deletion have no text any more.
+        let mut cleared_upto = BTreeMap::new();
+        for one in of_kind(changes, ChangeKind::Deletion) {
+            let earlier = self.deletions.last(one.message, one.conversation, one.sender);
+            let upto = cleared_upto.entry((one.message, one.conversation)).or_insert(earlier);
+            *upto = earlier.min(*upto);
         }
-        let cleared = self.row_at(position).and_then(|(row, seqs)| {
-            let at = row.runs.partition_point(|run| run.last_seq() < seq);
-            let run = row.runs.get_mut(at)?;
-            let offset = seq.checked_sub(run.first_seq)?;
-            let id = run.id(offset);
-            let body = run.bodies.get_mut(usize::try_from(offset).ok()?)?;
-            if row.first > by || !is_meant(id, run.sender, body) {
-                return None;
+        self.deletions.add(changes);
+        let cuts: BTreeMap<_, _> =
+            changes.iter().map(|one| (one.conversation, one.removed_upto)).collect();
+        for row in new {
+            if row.table == Table::Exports {
+                self.exports.insert(row.key.clone(), row.value.clone());
+            } else if row.table == Table::History {
+                let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+                if let Some(removed_upto) = cuts.get(&conversation) {
+                    self.clear(row.value.clone(), *removed_upto)?;
+                }
             }
-            if body.has_content() {
-                *body = body.deleted();
-                seqs.insert(seq);
+        }
+        if cleared_upto.is_empty() {
+            return Ok(());
+        }
+        let messages = cleared_upto.keys().map(|(message, _)| *message).collect();
+        let mut found = self.store.look_up(Lookup::Messages(messages)).await?;
+        found.extend(self.store.look_up(Lookup::EditsAfter(places(&cleared_upto))).await?);
+        for portion in positions(found).chunks(PORTION) {
+            for value in self.store.outlines(portion).await? {
+                self.clear(value, u64::MAX)?;
             }
-            Some((row.index, id, !run.sender_name.is_empty()))
-        });
+        }
+        Ok(())
+    }
+
+    fn clear(&mut self, value: Bytes, removed_upto: u64) -> Result<(), StoreError> {
+        let mut row = HistoryRow::decode(value)?;
+        if !self.done.insert((row.conversation, row.first)) {
+            return Ok(());
+        }
+        let index = row.index;
         // The exports are cleared even if the message had no content: a snapshot may have read its
         // export before the deletion.
-        if let Some((index, id, in_room)) = cleared {
-            self.clear_exports(index, &[id]);
+        let note = |id: MessageId, in_room: bool| {
+            self.entries.insert(index);
+            self.deleted.insert((id.device, id.number));
             self.written.extend(in_room.then_some(id));
-        }
+        };
+        self.cleared.extend(self.deletions.clear(&mut row, removed_upto, note));
         Ok(())
     }
 
@@ -181,7 +129,7 @@ impl<'a> Draft<'a> {
         }
         let ids: Vec<MessageId> = self.written.iter().copied().collect();
         self.deleted.extend(ids.iter().map(|id| (id.device, id.number)));
-        let places = self.store.edits(&ids).await?.into_iter();
+        let places = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
         let places: BTreeSet<_> =
             places.filter_map(|place| Some((place.conversation.link()?, place.seq))).collect();
         for (link, position) in places {
@@ -195,12 +143,7 @@ impl<'a> Draft<'a> {
     /// The rows that change, new and stored ones.
     pub(super) async fn finish(mut self) -> Result<Vec<Cleared>, StoreError> {
         self.load_exports().await?;
-        let mut all = Vec::new();
-        for (row, places) in self.history.into_values().filter(|(_, seqs)| !seqs.is_empty()) {
-            let key = stored::history_key(row.conversation, row.first);
-            let value = stored::encode_runs(&row.runs, row.index);
-            all.push(Cleared { row: Row { table: Table::History, key, value }, places });
-        }
+        let mut all = self.cleared;
         for (key, value) in self.exports {
             let (_, first) = stored::parse_exports_key(&key).map_err(unreadable)?;
             let (before, mut items) = stored::decode_exports(value).map_err(unreadable)?;

@@ -11,11 +11,14 @@ use super::layered::copied;
 use super::state::{MEMTABLE, failed};
 use super::write_buffer::number;
 use crate::chat::ids::ConversationId;
+use crate::store::history_row::HistoryRow;
 use crate::store::record::{Checkpoint, Row, Table};
-use crate::store::{StoreError, deletions, tables};
+use crate::store::{StoreError, change_index, deletions, tables};
 use crate::wire::stored;
+use bytes::Bytes;
 use fjall::config::PartitioningPolicy;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch};
+use std::collections::BTreeSet;
 
 /// Maximum bytes of message rows in memory before they are written out. Larger than for other rows,
 /// because messages are most of the data.
@@ -24,6 +27,8 @@ const HISTORY_MEMTABLE: u64 = 8 << 20;
 const UPTO: [u8; 1] = [0];
 /// Present once `index` has all deletions.
 const DELETIONS_INDEXED: [u8; 2] = [0, 4];
+/// Present once [`Table::Changes`] is complete, and no version without it can use the data any more.
+const CHANGES_INDEXED: [u8; 2] = [0, 5];
 
 #[derive(Clone)]
 pub(super) struct History {
@@ -91,13 +96,43 @@ impl History {
             return Ok(());
         }
         for row in self.runs.iter().take_while(|_| may_have_any) {
-            let (key, value) = copied(row.into_inner().map_err(failed)?);
-            let changes = deletions::changes_in_rows(&[Row { table: Table::History, key, value }])?;
-            let mut batch = db.batch();
-            deletions::index_rows(&changes).for_each(|row| self.put(&mut batch, &row));
-            batch.commit().map_err(failed)?;
+            self.index_row(db, copied(row.into_inner().map_err(failed)?).1)?;
         }
         self.index.insert(DELETIONS_INDEXED, [1]).map_err(failed)
+    }
+
+    /// Adds to [`Table::Changes`] what version 0.2.0 has stored, and reads only the rows with
+    /// changes. `is_final` says that the state's format keeps that version out.
+    pub(super) fn index_changes(&self, db: &Database, is_final: bool) -> Result<(), StoreError> {
+        if self.index.contains_key(CHANGES_INDEXED).map_err(failed)? {
+            return Ok(());
+        }
+        let mut positions = BTreeSet::new();
+        for row in self.index.prefix([number(Table::Edits)]) {
+            positions.insert(change_index::position_in(&row.key().map_err(failed)?)?);
+        }
+        let mut indexed_upto = None;
+        for (conversation, seq) in positions {
+            if Some((conversation, seq)) <= indexed_upto {
+                continue;
+            }
+            let key = |seq| key_of(number(Table::History), &stored::history_key(conversation, seq));
+            if let Some(row) = self.runs.range(key(0)..=key(seq)).next_back() {
+                let last = self.index_row(db, copied(row.into_inner().map_err(failed)?).1)?;
+                indexed_upto = Some((conversation, last));
+            }
+        }
+        if is_final { self.index.insert(CHANGES_INDEXED, [1]).map_err(failed) } else { Ok(()) }
+    }
+
+    /// Indexes the changes in a value of the history. Returns its last seq.
+    fn index_row(&self, db: &Database, value: Bytes) -> Result<u64, StoreError> {
+        let row = HistoryRow::decode(value)?;
+        let mut batch = db.batch();
+        deletions::index_rows(&deletions::changes(&row.runs))
+            .for_each(|row| self.put(&mut batch, &row));
+        batch.commit().map_err(failed)?;
+        Ok(row.last)
     }
 
     /// Records that `index` is complete up to `checkpoint`.
@@ -150,6 +185,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::message::Body;
     use crate::store::samples::{Sample, SampleEntry};
 
     /// Writes the rows of a step that belong to one of the two keyspaces.
@@ -198,10 +234,32 @@ mod tests {
         }
         state.persist().unwrap();
         let ids = [sample.message(1), sample.message(2), sample.message(3)];
-        let found = || state.query(|t| tables::changes(t, &ids, tables::DELETION)).unwrap();
+        let found = || state.query(|t| change_index::deletions(t, &ids)).unwrap();
         assert_eq!(found(), []);
         state.index_deletions().unwrap();
         assert_eq!(found().iter().map(|place| place.message.number).collect::<Vec<_>>(), [1, 3]);
+    }
+
+    #[test]
+    fn changes_are_indexed_again_after_each_downgrade() {
+        let (dir, mut sample) = (tempfile::tempdir().unwrap(), Sample::new());
+        let state = super::super::state::StateStore::open(dir.path()).unwrap();
+        let mut steps = sample.secrets();
+        for deleted in [1, 2] {
+            let ids = [sample.message(deleted)];
+            steps.push(sample.send_bodies(vec![Body::deletion(ids[0])]));
+            for mut step in steps.drain(..) {
+                let changes = deletions::changes_in(&step.writes);
+                let old = deletions::index_rows(&changes).filter(|row| row.table == Table::Edits);
+                step.rows.extend(old);
+                state.commit(step.checkpoint, step.rows).unwrap();
+            }
+            state.persist().unwrap();
+            let found = || state.query(|t| change_index::deletions(t, &ids)).unwrap().len();
+            assert_eq!(found(), 0);
+            state.index_deletions().unwrap();
+            assert_eq!(found(), 1);
+        }
     }
 
     #[test]

@@ -37,12 +37,12 @@ pub(crate) use copy_aside::copy_aside;
 pub(crate) use dir::move_aside;
 pub(super) use inspect::open_stopped;
 
-use super::deletions;
 use super::disk::{Disk, DiskRoom, Gauge};
 use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, Page};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
+use super::{Lookup, Position, change_index, deletions};
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
 use crate::chat::write::{SentIndex, Write};
@@ -113,15 +113,6 @@ impl Embedded {
             Err(error) => Err(StoreError::Io(io::Error::other(error))),
         };
         self.report_damage(done)
-    }
-
-    async fn changes(
-        &self,
-        ids: &[MessageId],
-        kind: &'static [u8],
-    ) -> Result<Vec<EditPlace>, StoreError> {
-        let ids = ids.to_vec();
-        self.blocking(move |inner| inner.state.query(|t| tables::changes(t, &ids, kind))).await
     }
 
     /// Runs a function that reads from the disk on this thread.
@@ -309,11 +300,22 @@ impl Store for Embedded {
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        self.changes(messages, tables::EDIT).await
+        let ids = messages.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::edits(t, &ids))).await
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        self.changes(messages, tables::DELETION).await
+        let ids = messages.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::deletions(t, &ids))).await
+    }
+
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<EditPlace>, StoreError> {
+        self.blocking(move |inner| inner.state.query(|t| change_index::look_up(t, &lookup))).await
+    }
+
+    async fn outlines(&self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError> {
+        let all = positions.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::outlines(t, &all))).await
     }
 
     async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {

@@ -10,8 +10,7 @@ use super::history::{History, key_of};
 use super::layered::{BufferedTables, copied};
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
 use super::{journal, layout, reclaim};
-use crate::chat::state::EDITS_FORMAT;
-use crate::chat::write::Write;
+use crate::chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
 use crate::limits::WRITE_BUFFER_SYNC;
 use crate::store::record::{Checkpoint, LogId, Row, Table};
 use crate::store::tables::{Tables, is_small};
@@ -129,6 +128,13 @@ fn drop_stale(db: &Database, used: u64) -> Result<u64, StoreError> {
 fn newest(rows: &[Row]) -> impl Iterator<Item = &Row> {
     let mut seen = HashSet::new();
     rows.iter().rev().filter(move |row| seen.insert((row.table as u32, row.key.as_ref())))
+}
+
+/// The format of the state; 0 if it has none that can be read.
+fn format_of(state: &Keyspace) -> Result<u32, StoreError> {
+    let Some(meta) = state.prefix([number(Table::Meta)]).next() else { return Ok(0) };
+    let (_, value) = copied(meta.into_inner().map_err(failed)?);
+    Ok(stored::format_in(value).unwrap_or(0))
 }
 
 fn hash_key(index: u64) -> Vec<u8> {
@@ -365,16 +371,12 @@ impl StateStore {
         })
     }
 
-    /// See [`History::index_deletions`].
+    /// See [`History::index_deletions`] and [`History::index_changes`].
     pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
         self.shared.with(|open| {
-            let meta = open.state.prefix([number(Table::Meta)]).next();
-            let meta = meta.map(|row| row.into_inner().map_err(failed)).transpose()?.map(copied);
-            let meta =
-                meta.map(|(key, value)| stored::write_of(&Row { table: Table::Meta, key, value }));
-            let has_any =
-                matches!(meta, Some(Ok(Write::Meta(meta))) if meta.format >= EDITS_FORMAT);
-            open.history.index_deletions(&open.db, has_any)
+            let format = format_of(&open.state)?;
+            open.history.index_deletions(&open.db, format >= EDITS_FORMAT)?;
+            open.history.index_changes(&open.db, format >= SAFEGUARDS_FORMAT)
         })
     }
 

@@ -2,17 +2,17 @@
 //! outcome is unknown is retried with the same IDs for a limited time.
 
 use super::errors::{DatabaseError, checked, classify, code, wrong_url};
-use super::fields;
 use super::primary::Primary;
 use super::read::Throughput;
+use super::{fields, lock};
 use crate::limits::{STORE_ATTEMPT, STORE_TIMEOUT};
 use crate::store::StoreError;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 use mongodb::options::{ClientOptions, ReadConcern, ReadPreference, SelectionCriteria};
 use mongodb::{Client, Database};
 use std::collections::BTreeSet;
-use std::sync::Once;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
@@ -26,7 +26,7 @@ const REFUSED: Duration = Duration::from_secs(1);
 const DOCUMENTS: usize = 500;
 /// Maximum bytes of documents in one command, so that a 4 Mbit/s connection transfers it within one
 /// attempt.
-const BYTES: usize = 1 << 20;
+const BYTES: usize = 512 << 10;
 
 /// Timeout for the driver's own steps: slightly shorter than an attempt, because the driver's error
 /// says what went wrong.
@@ -42,6 +42,8 @@ pub(super) struct Db {
     /// temporary.
     known: AtomicBool,
     pub(super) pace: Throughput,
+    /// When a command was last given up. Those of an earlier process count as of the start.
+    pub(super) abandoned_at: Mutex<Instant>,
     primary: Primary,
     write_concern: OnceCell<Document>,
     /// The database's hosts, for error messages.
@@ -111,6 +113,7 @@ impl Db {
             database,
             known: AtomicBool::new(false),
             pace: Throughput::default(),
+            abandoned_at: Mutex::new(Instant::now()),
             primary,
             write_concern: OnceCell::new(),
             hosts,
@@ -176,12 +179,18 @@ impl Db {
         let raw = RawDocumentBuf::try_from(command).map_err(unencodable)?;
         #[cfg(test)]
         self.tap.awake(command).await;
-        self.with_retries(|_| async {
+        let attempts = AtomicU32::new(0);
+        let attempt = |_| async {
+            attempts.fetch_add(1, Ordering::Relaxed);
             #[cfg(test)]
             self.tap.pass(command).map_err(DatabaseError::Final)?;
             checked(self.database.run_raw_command(raw.clone()).await.map_err(classify)?)
-        })
-        .await
+        };
+        let reply = self.with_retries(attempt).await;
+        if reply.is_err() || attempts.load(Ordering::Relaxed) > 1 {
+            *lock(&self.abandoned_at) = Instant::now();
+        }
+        reply
     }
 
     /// The write concern that makes a write durable on this kind of server.
@@ -204,6 +213,21 @@ impl Db {
     pub(super) async fn collections(&self) -> Result<Vec<String>, StoreError> {
         let list = |_| async { self.database.list_collection_names().await.map_err(classify) };
         self.with_retries(list).await
+    }
+
+    /// Whether the server says at once that it is building this index.
+    pub(super) async fn is_building(&self, collection: &str, index: &str) -> bool {
+        let list = doc! { "listIndexes": collection, "includeBuildUUIDs": true };
+        let Ok(Ok(reply)) = timeout(STORE_ATTEMPT, self.database.run_command(list)).await else {
+            return false;
+        };
+        let all = reply.get_document("cursor").and_then(|cursor| cursor.get_array("firstBatch"));
+        // Only an unfinished index is wrapped in `spec`.
+        let mut unfinished = all
+            .into_iter()
+            .flatten()
+            .filter_map(|one| one.as_document()?.get_document("spec").ok()?.get_str("name").ok());
+        unfinished.any(|name| name == index)
     }
 
     /// Called before reads. After a change of primary, waits until the new one has all acknowledged

@@ -177,14 +177,10 @@ pub(super) fn place(document: &Document) -> Result<ExportPosition, StoreError> {
     })
 }
 
-/// Those of `messages` that this export carries to a room of the other cluster.
-pub(super) fn written<'a>(
-    document: &'a Document,
-    messages: &'a [MessageId],
-) -> impl Iterator<Item = MessageId> + 'a {
+/// The messages that this export carries to a room of the other cluster.
+pub(super) fn written(document: &Document) -> impl Iterator<Item = MessageId> + '_ {
     let ids = document.get_array(WRITTEN_IDS).map(Vec::as_slice).unwrap_or_default();
-    let ids = ids.iter().filter_map(|id| id.as_str().and_then(MessageId::parse));
-    ids.filter(move |id| messages.contains(id))
+    ids.iter().filter_map(|id| id.as_str().and_then(MessageId::parse))
 }
 
 /// Rebuilds the rows of one entry's exports to one cluster from all their documents, which must be

@@ -7,14 +7,14 @@ use super::fence;
 use super::fields::{EXPORTS, FieldReader, HASHES, MESSAGES, WRITTEN, int, ints};
 use super::messages::{self, MessagePosition};
 use super::retention::may_be_partial;
-use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
+use crate::chat::ids::{ConversationId, DeviceId, Group};
 use crate::chat::link::LinkNumber;
-use crate::chat::message::{KIND_DELETION, KIND_EDIT, Run};
+use crate::chat::message::Run;
 use crate::chat::search::Pattern;
 use crate::chat::write::SentIndex;
+use crate::store::StoreError;
 use crate::store::record::{Row, Table};
 use crate::store::tables::Page;
-use crate::store::{EditPlace, StoreError};
 use crate::wire::probe::Probe;
 use crate::wire::stored;
 use bytes::Bytes;
@@ -23,10 +23,8 @@ use std::collections::BTreeMap;
 
 /// Approximate size of a message in a snapshot besides its text, in bytes.
 const MESSAGE_BYTES: usize = 100;
-/// Maximum number of edits that are found at a time.
-const MAX_EDITS: u32 = 1 << 20;
 /// Maximum number of messages or log entries that one query names.
-const IDS_PER_QUERY: usize = 1000;
+pub(super) const IDS_PER_QUERY: usize = 1000;
 
 /// Selects the valid documents of history.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +38,15 @@ pub(super) struct ValidRange {
 impl ValidRange {
     fn includes(&self, document: &Document) -> bool {
         fence::written(document) >= self.since
+    }
+
+    /// Restricts a filter to the valid documents.
+    pub(super) fn only(&self, mut filter: Document) -> Document {
+        filter.insert("entry", doc! { "$lte": int(self.upto) });
+        if self.since > 0 {
+            filter.insert(WRITTEN, doc! { "$gte": int(self.since) });
+        }
+        filter
     }
 
     /// Returns valid documents that `filter` matches, ordered by the field `by`, until `until`
@@ -242,12 +249,7 @@ pub(super) async fn exports(
     max_bytes: usize,
 ) -> Result<Values, StoreError> {
     let key = |position| exports::key(link, position);
-    let mut before = doc! {
-        "_id": { "$gte": key(0), "$lte": key(from) }, "entry": { "$lte": int(valid.upto) },
-    };
-    if valid.since > 0 {
-        before.insert(WRITTEN, doc! { "$gte": int(valid.since) });
-    }
+    let before = valid.only(doc! { "_id": { "$gte": key(0), "$lte": key(from) } });
     let Some(head) = db.one(EXPORTS, before, doc! { "_id": -1 }).await? else {
         return Ok((Vec::new(), false));
     };
@@ -296,60 +298,6 @@ pub(super) async fn sent_index(
     let Some(document) = db.one(MESSAGES, filter, doc! {}).await? else { return Ok(None) };
     let there = valid.includes(&document) && messages::place(&document)?.entry <= valid.upto;
     there.then(|| messages::sent_index(&document)).transpose()
-}
-
-/// See [`crate::store::Store::edits`].
-pub(super) async fn edits(
-    db: &Db,
-    valid: ValidRange,
-    edited: &[MessageId],
-) -> Result<Vec<EditPlace>, StoreError> {
-    let mut all = changes(db, valid, edited, KIND_EDIT).await?;
-    for ids in edited.chunks(IDS_PER_QUERY) {
-        let filter = doc! { exports::WRITTEN_IDS: one_of(ids) };
-        let found = db.some(EXPORTS, &filter, None, &doc! {}, MAX_EDITS).await?;
-        for document in found.iter().filter(|document| valid.includes(document)) {
-            let place = exports::place(document)?;
-            let (conversation, seq) = (place.conversation(), place.position);
-            let here = exports::written(document, ids).filter(|_| place.entry <= valid.upto);
-            all.extend(here.map(|message| EditPlace { message, conversation, seq }));
-        }
-    }
-    Ok(all)
-}
-
-/// See [`crate::store::Store::deletions`].
-pub(super) async fn deletions(
-    db: &Db,
-    valid: ValidRange,
-    deleted: &[MessageId],
-) -> Result<Vec<EditPlace>, StoreError> {
-    changes(db, valid, deleted, KIND_DELETION).await
-}
-
-fn one_of(ids: &[MessageId]) -> Document {
-    doc! { "$in": ids.iter().map(ToString::to_string).collect::<Vec<_>>() }
-}
-
-/// Finds the bodies of one kind that refer to these messages.
-async fn changes(
-    db: &Db,
-    valid: ValidRange,
-    changed: &[MessageId],
-    kind: u32,
-) -> Result<Vec<EditPlace>, StoreError> {
-    let mut all = Vec::new();
-    for ids in changed.chunks(IDS_PER_QUERY) {
-        let filter = doc! { "refers_to": one_of(ids), "kind": int(kind.into()) };
-        let found = db.some(MESSAGES, &filter, None, &doc! {}, MAX_EDITS).await?;
-        for document in found.iter().filter(|document| valid.includes(document)) {
-            let MessagePosition { entry, conversation, seq, .. } = messages::place(document)?;
-            let body = messages::alone(document)?.bodies.into_iter().next();
-            let message = body.and_then(|body| body.refers_to).filter(|_| entry <= valid.upto);
-            all.extend(message.map(|message| EditPlace { message, conversation, seq }));
-        }
-    }
-    Ok(all)
 }
 
 /// See [`crate::store::Store::exports_of`].

@@ -68,17 +68,23 @@ impl Flush {
         fence::sweep(&self.db, collection, doc! {}, self.lease.number()).await
     }
 
-    /// Deletes what an unfinished snapshot left.
-    pub(super) async fn forget_import(&self) -> Result<(), StoreError> {
+    /// Deletes the documents of history that `filter` matches.
+    async fn forget(&self, filter: &Document) -> Result<(), StoreError> {
         let number = self.lease.number();
         for collection in [MESSAGES, EXPORTS] {
             let forget = |found: Vec<Document>| async move {
-                let mut left = imported();
+                let mut left = filter.clone();
                 left.extend(doc! { "_id": { "$in": ids(&found) }, WRITTEN: fence::before(number) });
                 self.db.delete(collection, vec![left]).await
             };
-            fence::consume(&self.db, collection, &imported(), &doc! { "_id": 1 }, forget).await?;
+            fence::consume(&self.db, collection, filter, &doc! { "_id": 1 }, forget).await?;
         }
+        Ok(())
+    }
+
+    /// Deletes what an unfinished snapshot left.
+    pub(super) async fn forget_import(&self) -> Result<(), StoreError> {
+        self.forget(&imported()).await?;
         self.empty(INCOMING).await?;
         self.empty(INCOMING_EXPORTS).await
     }
@@ -93,6 +99,10 @@ impl Flush {
         let _quiet = self.names.lock().await;
         applied::set(&self.db, &self.lease, doc! { "importing": true }).await?;
         self.forget_import().await?;
+        // An interrupted flush leaves documents that no deletion in the snapshot would find, and
+        // that its checkpoint would make valid.
+        let next = self.state.flushed().map_or(0, |index| index + 1);
+        self.forget(&doc! { "entry": { "$gte": int(next) } }).await?;
         let empty = self.db.one(MESSAGES, doc! {}, doc! {}).await?.is_none()
             && self.db.one(EXPORTS, doc! {}, doc! {}).await?.is_none();
         let how = if all && !empty { Install::Replace } else { Install::InPlace };

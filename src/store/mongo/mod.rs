@@ -10,6 +10,7 @@
 mod accounts;
 mod applied;
 mod aside;
+mod changes;
 mod db;
 mod deletions;
 mod documents;
@@ -51,13 +52,16 @@ use super::received::Received;
 use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
 use super::tables::{self, NewestMatches, Page};
 use super::{EditPlace, Identity, Matches, OnDurable, Removal, Store, StoreError, Upkeep};
+use super::{Lookup, Position};
 use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::link::LinkNumber;
+use crate::chat::message::{KIND_DELETION, KIND_EDIT};
 use crate::chat::write::{SentIndex, Write};
 use crate::wire::probe::Probe;
 use crate::wire::stored;
 use async_trait::async_trait;
 use bytes::Bytes;
+use changes::Changes;
 use db::Db;
 use documents::Directory;
 use fields::{int, log_id};
@@ -68,6 +72,7 @@ use log::Log;
 use mongodb::bson::{Document, doc};
 use state::StateWriter;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -185,6 +190,17 @@ impl Mongo {
         }
         self.flush.state.persist().await?;
         self.flush.clear(cleared).await
+    }
+
+    /// The changes of the entries up to `flushed`.
+    fn changes(&self, flushed: u64) -> Changes<'_> {
+        Changes { db: &self.flush.db, valid: self.flush.valid_range(flushed) }
+    }
+
+    /// The changes of all committed entries, once they are written; `None` without any entry.
+    async fn all_changes(&self) -> Result<Option<Changes<'_>>, StoreError> {
+        self.flush.state.persist().await?;
+        Ok(self.flush.state.flushed().map(|flushed| self.changes(flushed)))
     }
 
     /// For tests: controls which writes go out.
@@ -451,23 +467,39 @@ impl Store for Mongo {
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
-        self.flush.state.persist().await?;
-        match self.flush.state.flushed() {
-            Some(upto) => {
-                history::edits(&self.flush.db, self.flush.valid_range(upto), messages).await
-            }
-            None => Ok(Vec::new()),
-        }
+        let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
+        let mut all = changes.of_kind(KIND_EDIT, messages, None).await?;
+        all.extend(changes.written(messages).await?);
+        Ok(all)
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
         let (flushed, mut all) = self.flush.state.deletions(messages);
-        if let Some(upto) = flushed {
-            all.extend(
-                history::deletions(&self.flush.db, self.flush.valid_range(upto), messages).await?,
-            );
+        if let Some(flushed) = flushed {
+            all.extend(self.changes(flushed).of_kind(KIND_DELETION, messages, None).await?);
         }
         Ok(all)
+    }
+
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<EditPlace>, StoreError> {
+        let (changes, mut all) = match &lookup {
+            // Every edit asks this, so it does not wait for the flush.
+            Lookup::DeletionBefore(places) => {
+                let messages: Vec<_> = places.iter().map(|place| place.message).collect();
+                let (flushed, newer) = self.flush.state.deletions(&messages);
+                (flushed.map(|flushed| self.changes(flushed)), newer)
+            }
+            _ => (self.all_changes().await?, Vec::new()),
+        };
+        if let Some(changes) = changes {
+            all.extend(changes.look_up(&lookup).await?);
+        }
+        Ok(all)
+    }
+
+    async fn outlines(&self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError> {
+        let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
+        changes.outlines(positions).await
     }
 
     async fn exports_of(&self, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
@@ -527,6 +559,10 @@ impl Store for Mongo {
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
         self.flush.remove(&removal).await
+    }
+
+    fn abandoned_write(&self) -> Option<Instant> {
+        Some(*lock(&self.flush.db.abandoned_at))
     }
 
     fn log_bytes(&self) -> u64 {

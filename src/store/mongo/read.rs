@@ -7,6 +7,7 @@ use crate::limits::STORE_ATTEMPT;
 use crate::store::StoreError;
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
+use mongodb::options::Hint;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -189,8 +190,8 @@ impl Db {
         Ok(self.find_until(collection, filter, "_id", until).await?.0)
     }
 
-    /// Some fields of at most `count` documents that `filter` matches, ordered by `sort`, or in the
-    /// order of the index used.
+    /// Some fields of at most `count` documents that `filter` matches, ordered by `sort`, which
+    /// names the index to use. Without it, they have the order of the index that the server picks.
     pub(super) async fn some(
         &self,
         collection: &str,
@@ -205,7 +206,10 @@ impl Db {
             let find = collection.find(filter.clone()).projection(fields.clone());
             let find = find.limit(count.into()).batch_size(count).max_time(STORE_ATTEMPT);
             let cursor = match sort {
-                Some(sort) => find.sort(sort.clone()).await,
+                Some(sort) => {
+                    let index = sort.keys().map(|field| (field.clone(), Bson::Int32(1))).collect();
+                    find.sort(sort.clone()).hint(Hint::Keys(index)).await
+                }
                 None => find.await,
             };
             cursor.map_err(classify)?.try_collect().await.map_err(classify)

@@ -36,10 +36,17 @@ pub(super) async fn make(db: &Db) -> Result<(), StoreError> {
     for (collection, index) in all() {
         // One command for each: a server that already has some of the indexes still creates the
         // others.
+        let name = index.get_str("name").unwrap_or_default().to_owned();
         let create = doc! {
             "createIndexes": collection, "indexes": [index], "writeConcern": db.durable().await?,
         };
-        db.command(&create).await?;
+        // A new index of a long history takes longer than a command may. The server continues.
+        while let Err(error) = db.command(&create).await {
+            if !db.is_building(collection, &name).await {
+                return Err(error);
+            }
+            tracing::info!(collection, name, "waiting for the database to build an index");
+        }
     }
     Ok(())
 }
@@ -47,7 +54,10 @@ pub(super) async fn make(db: &Db) -> Result<(), StoreError> {
 fn all() -> Vec<(&'static str, Document)> {
     let mut all: Vec<_> = OF_MESSAGES.into_iter().map(|of| (MESSAGES, index(of))).collect();
     // Finds the edits, deletions and replies that refer to a message.
-    let references = doc! { "name": "refers_to", "key": { "refers_to": 1 }, "sparse": true };
+    let references = doc! {
+        "name": "changes", "key": { "refers_to": 1, "kind": 1, "_id": 1 },
+        "partialFilterExpression": { "refers_to": { "$exists": true } },
+    };
     all.push((MESSAGES, references));
     // Finds what was written for rooms of other clusters.
     let written = doc! { "name": "message_ids", "key": { WRITTEN_IDS: 1 }, "sparse": true };

@@ -24,6 +24,7 @@ impl<'a> Adoption<'a> {
     /// Stores values of [`Store::history`], without content that the store knows to be deleted.
     /// Rows that it already has keep their content. Returns false and stores nothing if a snapshot
     /// was installed since [`Adoption::begin`], or if a row's entry is not committed yet.
+    /// Retention has cut the conversation off at `removed_upto`, in a state that has these rows.
     ///
     /// # Errors
     /// The store failed, or a value cannot be read.
@@ -31,6 +32,7 @@ impl<'a> Adoption<'a> {
         &self,
         conversation: ConversationId,
         values: Vec<(u64, Bytes)>,
+        removed_upto: u64,
     ) -> Result<bool, StoreError> {
         let (store, upkeep) = (self.store, self.store.upkeep());
         let rows = HistoryRow::decode_all(values)?.into_iter();
@@ -46,7 +48,7 @@ impl<'a> Adoption<'a> {
         }
         self.prefer_own(conversation, &mut rows).await?;
         let mut rows: Vec<HistoryRow> = rows.into_values().collect();
-        deletions::clear_copies(store, &mut rows).await?;
+        deletions::clear_copies(store, &mut rows, removed_upto).await?;
         store.adopt(rows.into_iter().flat_map(HistoryRow::encode).collect()).await?;
         upkeep.adopted().insert(conversation);
         Ok(true)

@@ -8,7 +8,7 @@ use crate::chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use crate::chat::write::Write;
 use crate::store::history_row::HistoryRow;
 use crate::store::tables::unreadable;
-use crate::store::{Store, StoreError};
+use crate::store::{Lookup, Store, StoreError};
 use crate::wire::stored;
 use std::collections::BTreeSet;
 
@@ -56,9 +56,9 @@ impl Exported {
         let runs = rows.iter().flat_map(|row| &row.runs);
         let in_rooms = runs.filter(|run| run.group == 0 && !run.sender_name.is_empty());
         let ids: Vec<MessageId> = in_rooms.map(|run| run.id(0)).collect();
-        for place in store.edits(&ids).await? {
+        for place in store.look_up(Lookup::Written(ids)).await? {
             let MessageId { device, group, number, .. } = place.message;
-            exported.0.extend(place.conversation.link().map(|_| (device, group, number)));
+            exported.0.insert((device, group, number));
         }
         Ok(exported)
     }

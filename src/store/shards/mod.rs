@@ -1,5 +1,6 @@
 //! Lets a store hold a part of the history: the rows that touch its slots, and the common rows,
-//! which every server stores. Every row that a store has is valid, even outside its slots.
+//! which every server stores. Outside its complete slots, a store may also have rows that a late
+//! write has restored with deleted content: see [`super::clear_deleted`].
 
 mod adoption;
 mod common;
@@ -16,6 +17,7 @@ use crate::chat::ids::ConversationId;
 use crate::chat::shards::Slots;
 use crate::chat::write::Write;
 use crate::wire::stored;
+use bytes::Bytes;
 use common::Exported;
 use std::collections::BTreeSet;
 
@@ -70,6 +72,11 @@ pub(crate) async fn filter_page(
     let keys: BTreeSet<_> = dropped.iter().flat_map(HistoryRow::keys).collect();
     rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
     Ok(rows)
+}
+
+/// The values of the history among these rows.
+pub(crate) fn history_values(rows: &mut [Row]) -> Vec<&mut Bytes> {
+    rows.iter_mut().filter(|row| row.table == Table::History).map(|row| &mut row.value).collect()
 }
 
 /// The conversation of a row of the history or its indexes.

@@ -5,7 +5,8 @@ use crate::chat::ids::ConversationId;
 use crate::chat::shards::{Slots, range_of, slot_of};
 use crate::store::history_row::HistoryRow;
 use crate::store::retention::Extent;
-use crate::store::{Removal, Store, StoreError};
+use crate::store::{Removal, Store, StoreError, deletions};
+use crate::wire::stored;
 
 /// Messages and bytes that are dropped at a time: edits and deletions wait meanwhile.
 const STEP_MESSAGES: u64 = 4096;
@@ -20,7 +21,8 @@ pub(crate) enum Shed {
 }
 
 /// Drops the first rows with seqs of `from..=to` that neither touch a kept slot nor are common. The
-/// state that has released their slots must be durable.
+/// state that has released their slots must be durable. A row that a late write has restored loses
+/// its deleted content first, since that may be all that makes it common.
 ///
 /// # Errors
 /// The store failed.
@@ -43,7 +45,8 @@ pub(crate) async fn shed(
         page = store.history(conversation, from, end, STEP_BYTES).await?;
     }
     let sizes: Vec<u64> = page.iter().map(|(_, value)| value.len() as u64).collect();
-    let rows = HistoryRow::decode_all(page)?;
+    let mut rows = HistoryRow::decode_all(page)?;
+    let mut cleared = deletions::clear_copies(store, &mut rows, u64::MAX).await?;
     let exported = Exported::of_stored(store, &rows).await?;
     let mut begin = rows.first().map_or(from, |row| row.first.min(from));
     let end = rows.last().map_or(to, |row| row.last);
@@ -53,6 +56,8 @@ pub(crate) async fn shed(
             spans.push((begin, row.first.saturating_sub(1)));
             begin = row.last + 1;
         } else {
+            let key = stored::history_key(conversation, row.first);
+            cleared.retain(|one| one.row.key != key);
             keys.extend(row.keys());
             bytes += size;
         }
@@ -60,6 +65,6 @@ pub(crate) async fn shed(
     spans.push((begin, end));
     spans.retain(|(first, last)| first <= last);
     let extent = Extent::Spans { conversation, spans, applied };
-    store.remove(Removal { extent, keys, cleared: Vec::new() }).await?;
+    store.remove(Removal { extent, keys, cleared }).await?;
     Ok(Shed::Step { next: end.saturating_add(1), bytes })
 }

@@ -98,7 +98,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         store.load().await.unwrap();
         let copy = store.history(room, 1, 99, 1 << 20).await.unwrap();
         shed_all(&store, &sample, Slots::NONE).await;
-        assert!(Adoption::begin(&store).await.write(room, copy).await.unwrap());
+        assert!(Adoption::begin(&store).await.write(room, copy, 0).await.unwrap());
 
         // An entry at the index of one left by an earlier process, a truncation, a purge and a
         // snapshot.

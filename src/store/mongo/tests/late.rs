@@ -2,9 +2,10 @@
 //! connections.
 
 use super::killed::{Promised, Scenario};
+use crate::chat::message::Body;
 use crate::store::mongo::testing::{Database, doc};
 use crate::store::record::{LogEntry, LogId, Vote};
-use crate::store::samples::{Sample, append, entry, take, texts};
+use crate::store::samples::{Sample, append, entry, take, take_all, texts};
 use crate::store::{Store, StoreError, mongo};
 use bytes::Bytes;
 use mongodb::bson::Document;
@@ -228,5 +229,39 @@ async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
     let store = database.open_patiently().await;
     assert_eq!(store.read(0, 99).await.unwrap(), entries);
     line.slow(None);
+    store.close().await.unwrap();
+}
+
+/// The edits have 6 MB, which takes longer than all attempts of one query together.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a MongoDB server: tests/all"]
+async fn a_message_with_many_long_edits_is_deleted_over_a_slow_connection() {
+    let (database, line) = Database::behind_proxy();
+    let (store, mut sample) = (database.open_patiently().await, Sample::new());
+    take_all(&store, sample.secrets()).await;
+    let edits = vec![Body::edit("x".repeat(15_000), sample.message(2)); 10];
+    take_all(&store, (0..40).map(|_| sample.send_bodies(edits.clone())).collect()).await;
+    store.persist().await.unwrap();
+    line.slow(Some(500_000));
+    take(&store, sample.send_bodies(vec![Body::deletion(sample.message(2))])).await.unwrap();
+    line.slow(None);
+    let all = texts(store.history(sample.conversation(), 4, 999, 1 << 20).await.unwrap());
+    assert_eq!(all.iter().filter(|(_, text)| text == "deleted").count(), 401);
+    store.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a MongoDB server: tests/all"]
+async fn a_snapshot_does_not_validate_the_documents_of_an_interrupted_flush() {
+    let database = Database::fresh();
+    let (store, mut sample) = (database.open_patiently().await, Sample::new());
+    take_all(&store, vec![sample.found(), sample.send(&["valid"])]).await;
+    store.persist().await.unwrap();
+    let unfinished = mongo::flush::messages_in(sample.send(&["secret"]).rows.iter(), None);
+    store.flush.put_messages(unfinished.unwrap()).await.unwrap();
+    store.begin_import(false).await.unwrap();
+    store.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
+    let all = texts(store.history(sample.conversation(), 1, 9, 1 << 20).await.unwrap());
+    assert_eq!(all, [(1, "valid".into())]);
     store.close().await.unwrap();
 }

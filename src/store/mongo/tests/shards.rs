@@ -46,7 +46,7 @@ async fn parts_of_rows_are_completed_or_dropped() {
     store.export(None, 9, 1 << 20).await.unwrap();
     let deletion = Body::deletion(sample.message(2));
     take(&store, sample.send_bodies(vec![deletion])).await.unwrap();
-    assert!(Adoption::begin(&store).await.write(sample.conversation(), copy).await.unwrap());
+    assert!(Adoption::begin(&store).await.write(sample.conversation(), copy, 0).await.unwrap());
     let found = texts(values(&store, &sample).await.unwrap()).into_iter().map(|(_, text)| text);
     assert_eq!(found.collect::<Vec<_>>(), ["a", "deleted", "c", "d", "e"]);
     let read = store.flush.db.find(MESSAGES, doc! { "to": "bob", "read": true }).await.unwrap();
@@ -69,7 +69,7 @@ async fn a_late_removal_spares_a_slot_that_came_back() {
     // The old documents are there, as if the removal were still on its way.
     store.flush.db.insert(MESSAGES, documents).await.unwrap();
     let adoption = Adoption::begin(&store).await;
-    assert!(adoption.write(sample.conversation(), copy.clone()).await.unwrap());
+    assert!(adoption.write(sample.conversation(), copy.clone(), 0).await.unwrap());
     for seed in 0..8 {
         assert!(line.again(seed) > 0);
         assert_eq!(values(&store, &sample).await.unwrap(), copy, "order {seed}");
