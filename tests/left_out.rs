@@ -6,7 +6,7 @@ fn main() {
     // Arguments select tests, or include the ignored ones.
     if std::env::args().len() == 1 {
         println!(
-            "Left out: tests that need MongoDB, other programs, namespaces or root. \
+            "Left out: tests that need MongoDB, other programs, earlier releases, namespaces or root. \
              `tests/all` runs every test."
         );
     }

@@ -2,7 +2,7 @@
 //! stops when it cannot continue.
 
 use super::bootstrap::{self, Founders};
-use super::context::{LEASE, Leader, NodeContext, Raft};
+use super::context::{LEASE, NodeContext, Raft};
 use super::election::{ElectionStep, ElectionView, Elections};
 use super::handshake;
 use super::log_storage::LogStorage;

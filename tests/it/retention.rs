@@ -4,7 +4,7 @@ use crate::edits::change;
 use crate::harness::{
     Cluster, Guard, Person, Raw, Stores, Terminal, ends, over_every_store, texts, wait_until,
 };
-use crate::released::releases;
+use crate::released::{Release, releases};
 use crate::rooms;
 use crate::support::signal::signal;
 use rustchat::chat::command::Target;
@@ -119,12 +119,22 @@ fn removed_texts_leave_no_copy_although_a_server_was_down(stores: Stores) {
 
 #[test]
 fn clients_that_were_away_go_on_after_the_cut() {
+    go_on_after_the_cut(&[]);
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn released_clients_that_were_away_go_on_after_the_cut() {
+    go_on_after_the_cut(&releases());
+}
+
+fn go_on_after_the_cut(releases: &[Release]) {
     let mut cluster = Cluster::start(1);
     cluster.leader();
     let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
     bob.register();
-    let old = releases().into_iter().enumerate().map(|(n, dir)| {
-        cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&dir.join("rustchat"))
+    let old = releases.iter().enumerate().map(|(n, release)| {
+        cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&release.program)
     });
     let tails: Vec<Tail> = [bob].into_iter().chain(old).map(|one| Tail::start(&one)).collect();
     wait_until(SOON, "all devices listen", || {
@@ -235,10 +245,6 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     let (alice, long) = (cluster.person("alice"), "x".repeat(850));
     let said = alice.send("alice", &[&long]);
     assert!(ends(&alice.run(&["--send", "alice"], &["more"]), 5).contains("quota"));
-    for dir in releases() {
-        let old = cluster.person("alice").elsewhere("old").with_program(&dir.join("rustchat"));
-        ends(&old.run(&["--send", "alice"], &["more"]), 5);
-    }
     assert_eq!(shown(&cluster, "quota")["cluster"]["users_near_quota"], 1);
     change(&alice, "alice", &["--delete", &said[0].id], &[]);
     let is_free = || (shown(&cluster, "quota")["users"][0]["bytes"] == 0).then_some(());
@@ -246,6 +252,19 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     alice.send("alice", &[&long]);
     admin(&cluster, &["quota", "set", "none", "--user", "alice"]);
     alice.send("alice", &[&long]);
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn released_clients_understand_a_refusal_at_the_quota() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    admin(&cluster, &["quota", "set", "1kB"]);
+    cluster.person("alice").send("alice", &[&"x".repeat(850)]);
+    for (n, release) in releases().iter().enumerate() {
+        let old = cluster.person("alice").elsewhere(&format!("old{n}"));
+        ends(&old.with_program(&release.program).run(&["--send", "alice"], &["more"]), 5);
+    }
 }
 
 /// The files below a directory that contain this text.

@@ -190,13 +190,3 @@ fn a_new_cluster_accepts_commands_at_once_and_reports_a_reserved_name() {
     let refused = ends(&cluster.person("nickserv").run(&["--send", "nickserv"], &[]), 77);
     assert!(refused.contains("nickserv is reserved"), "{refused}");
 }
-
-#[test]
-fn a_server_without_user_commands_is_called_too_old() {
-    let Some(first) = crate::released::releases().into_iter().next() else { return };
-    let mut cluster = Cluster::of(1);
-    cluster.node(1).runs_on(&first.join("rustchat"));
-    cluster.start_all();
-    cluster.leader();
-    assert!(cluster.fails(USAGE, &["user", "list"]).contains("Upgrade that server"));
-}

@@ -86,7 +86,7 @@ fn request(to: SocketAddr, line: &str, headers: &str, body: &str) -> io::Result<
 }
 
 /// Repeats a request as Alertmanager does: after a 503 or a lost connection.
-fn deliver(to: SocketAddr, path: &str, headers: &str, body: &str) {
+pub fn deliver(to: SocketAddr, path: &str, headers: &str, body: &str) {
     let answer = wait_until(SOON, "the post is taken", || {
         request(to, &format!("POST {path}"), headers, body).ok().filter(|answer| answer.0 != 503)
     });

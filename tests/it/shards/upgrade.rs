@@ -1,18 +1,18 @@
-//! A cluster of an earlier release is sharded by a rolling upgrade.
+//! A cluster of the first release is sharded by a rolling upgrade.
 
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, PROGRAM};
 use crate::operators::rolling::Writer;
-use crate::released::{releases, replace};
+use crate::released::{first_release, replace};
 use rustchat::chat::command::Target;
 use rustchat::chat::message::Body;
 use std::path::Path;
 
 #[test]
-#[ignore = "needs a released program: tests/all"]
+#[ignore = "needs released programs: tests/all"]
 fn five_released_servers_share_their_history_once_the_last_one_is_upgraded() {
-    let old = releases().first().expect("RUSTCHAT_TEST_RELEASED is set").join("rustchat");
+    let old = first_release();
     let mut cluster = Sharded::around(Cluster::of(5));
     cluster.node_ids().into_iter().for_each(|node_id| cluster.node(node_id).runs_on(&old));
     cluster.start_all();

@@ -1,0 +1,147 @@
+//! Servers and clusters of a release beside those of this version.
+
+use super::{FIRST, SOON, first_release, releases, replace};
+use crate::harness::{Cluster, PROGRAM, wait_until};
+use crate::presence::Watcher;
+use crate::rooms;
+use rustchat::wire::peer::MessageKind;
+use std::path::Path;
+
+/// A server closes a connection on which it gets an unknown kind of message.
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_server_of_the_first_release_gets_no_presence() {
+    let mut cluster = Cluster::setup().proxied().of(3);
+    cluster.node(3).runs_on(&first_release());
+        cluster.start_all();
+        cluster.leader();
+        let mut alice = Watcher::register(&cluster, 1, "alice");
+        let mut bob = Watcher::register(&cluster, 2, "bob");
+        alice.talk(bob.user(), 1);
+        alice.sees(&[bob.user()]);
+        bob.sees(&[alice.user()]);
+        let paths = cluster.paths();
+        assert!(paths.seen_by(1, MessageKind::Presence) > 0, "from server 2");
+        assert_eq!(paths.seen_by(3, MessageKind::Presence), 0);
+        cluster.same_state();
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_server_without_user_commands_is_called_too_old() {
+    let mut cluster = Cluster::of(1);
+    cluster.node(1).runs_on(&first_release());
+    cluster.start_all();
+    cluster.leader();
+    assert!(cluster.fails(64, &["user", "list"]).contains("Upgrade that server"));
+}
+
+/// A cluster without support for rooms gets no exports about them. Direct messages still work.
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
+        let west = Cluster::setup().named("west").start(1);
+        let mut east = Cluster::setup().named("east").of(1);
+        east.node(1).runs_on(&first_release());
+        east.start_all();
+        west.leader();
+        east.leader();
+        west.trusts(east.address(1), &east.fingerprint());
+        east.trusts(west.address(1), &west.fingerprint());
+        rooms::create(&west, &["ops"]);
+        let (alice, bob) = (west.person("alice"), east.person("bob"));
+        bob.register();
+        let tail = bob.tail();
+        alice.send("bob@east", &["before"]);
+        tail.wait_for(1, SOON);
+        let output = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
+        let why = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(!output.status.success() && why.contains("too old to share rooms"), "{output:?}");
+        alice.send("#ops", &["at home"]);
+        alice.send("bob@east", &["after"]);
+        let heard: Vec<_> = tail.wait_for(2, SOON).into_iter().map(|said| said.text).collect();
+        assert_eq!(heard, ["before", "after"]);
+        bob.send("alice@west", &["I hear you"]);
+        let tail = alice.tail();
+        wait_until(SOON, "alice hears him", || {
+            tail.said().iter().any(|said| said.text == "I hear you").then_some(())
+        });
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits() {
+    for release in releases().into_iter().filter(|release| release.version > FIRST) {
+        let west = Cluster::setup().named("west").start(1);
+        let mut east = Cluster::setup().named("east").of(1);
+        east.node(1).runs_on(&release.program);
+        east.start_all();
+        west.leader();
+        east.leader();
+        west.trusts(east.address(1), &east.fingerprint());
+        east.trusts(west.address(1), &west.fingerprint());
+        rooms::create(&west, &["ops"]);
+        let (alice, bob) = (west.person("alice"), east.person("bob"));
+        alice.send("#ops", &[]);
+        bob.register();
+        wait_until(SOON, "the room is shared", || {
+            let shared = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
+            shared.status.success().then_some(())
+        });
+        wait_until(SOON, "bob can write there", || {
+            bob.run(&["--send", "#ops@west"], &["from east"]).status.success().then_some(())
+        });
+        let id = alice.send("#ops", &["from wets"]).remove(0).id;
+        assert!(alice.run(&["--send", "#ops", "--edit", &id], &["from west"]).status.success());
+        for (person, room) in [(&alice, "#ops"), (&bob, "#ops@west")] {
+            wait_until(SOON, "both clusters have the messages and the edit", || {
+                let export = person.command("export", &[room, "--format", "json"]).stdout;
+                let export = String::from_utf8_lossy(&export);
+                (export.contains("from east") && export.contains("from west")).then_some(())
+            });
+        }
+    }
+}
+
+/// Commands whose rules are stricter in this version. Whether they succeed does not matter here.
+fn use_changed_rules(cluster: &Cluster, round: u32) {
+    let [open, board, typo] = ["open", "board", "typo"].map(|name| format!("{name}{round}"));
+    let alice = cluster.person("alice").elsewhere(&open);
+    let attempt = |words: &[&str]| drop(cluster.rustchat(words));
+    alice.register();
+    rooms::create(cluster, &[&open, "--default", "--owner", "alice"]);
+    rooms::create(cluster, &[&board, "--private", "--owner", "alice"]);
+    rooms::create(cluster, &[&typo, "--owner", "alice"]);
+    let id = alice.send(&format!("#{open}"), &["a secret"]).remove(0).id;
+    attempt(&["rooms", "set", &open, "--private", "on"]);
+    attempt(&["rooms", "set", &board, "--name", &format!("former{round}")]);
+    attempt(&["rooms", "create", &board]);
+    attempt(&["rooms", "role", &typo, "alice", "none"]);
+    cluster.person(&format!("newcomer{round}")).register();
+    drop(alice.run(&["--send", "alice", "--delete", &id], &[]));
+    drop(alice.run(&["--send", &format!("#{open}"), "--edit", &id], &["another secret"]));
+    attempt(&["rooms", "archive", &open]);
+    drop(alice.run(&["--send", &format!("#{open}"), "--delete", &id], &[]));
+    drop(alice.run(&["--send", &format!("#{open}"), "--edit", &id], &["a late secret"]));
+    attempt(&["user", "disable", &format!("newcomer{round}")]);
+    drop(alice.run(&["--send", &format!("newcomer{round}")], &["anybody there?"]));
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
+    for release in releases().into_iter().filter(|release| release.version > FIRST) {
+        let mut cluster = Cluster::of(3);
+        cluster.node(3).runs_on(&release.program);
+        cluster.start_all();
+        cluster.leader();
+        use_changed_rules(&cluster, 1);
+        cluster.same_state();
+        cluster.done(&["verify"]);
+        replace(&mut cluster, 3, Path::new(PROGRAM));
+        cluster.newest_format();
+        use_changed_rules(&cluster, 2);
+        cluster.same_state();
+        cluster.done(&["verify"]);
+    }
+}
