@@ -101,6 +101,16 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
+    #[deprecated(since = "0.2.0", note = "renamed to `require_minimum_rate`")]
+    pub fn hurry(&mut self) {
+        self.require_minimum_rate();
+    }
+
+    #[deprecated(since = "0.2.0", note = "renamed to `extend_deadline`")]
+    pub fn excuse(&mut self, unread: Duration) {
+        self.extend_deadline(unread);
+    }
+
     /// Changes the limit, in bytes, from the next frame on.
     pub fn set_limit(&mut self, limit: usize) {
         self.decoder.set_limit(limit);

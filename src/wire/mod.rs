@@ -4,7 +4,7 @@
 //! `client`, `discovery`, `link`, `log`, `peer` and `types` each have the codec and the conversions
 //! for the file of that name in `proto/`.
 
-pub(crate) mod certificate;
+pub mod certificate;
 pub mod client;
 pub mod code;
 pub mod connection;

@@ -1,6 +1,4 @@
-//! A program written against `rustchat::client` of version 0.1.0. It builds the settings without
-//! defaults and matches the enums without wildcards. If it stops compiling, so do the programs of
-//! others: change the library, not this file.
+//! A conversation through a real server, written against `rustchat::client` of version 0.1.0.
 
 use crate::harness::Cluster;
 use rustchat::chat::command::Target;

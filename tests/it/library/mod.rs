@@ -1,0 +1,12 @@
+//! Programs written against `rustchat::client` of each release. If one stops compiling, so do the
+//! programs of others: change the library, not these files.
+//!
+//! The file of a release lists everything public in `rustchat::client`, and every type in its
+//! signatures. The macros turn the list into code that builds and matches each type exhaustively.
+
+#[macro_use]
+mod uses;
+
+mod conversation;
+mod v0_1_0;
+mod v0_2_0;
