@@ -5,6 +5,10 @@
 //!                                                     └→ Event → hub → sessions → wire → socket
 //! ```
 //! Nothing downstream calls upstream. ARCHITECTURE.md lists which module may use which.
+//!
+//! The library for other programs is [`client`], with every type in its signatures. It is frozen:
+//! what compiles against one release compiles against all later ones. The other modules are public
+//! for this crate's tests and benchmarks, and may change with every version.
 
 mod bench;
 pub mod chat;

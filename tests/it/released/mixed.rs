@@ -13,17 +13,17 @@ use std::path::Path;
 fn a_server_of_the_first_release_gets_no_presence() {
     let mut cluster = Cluster::setup().proxied().of(3);
     cluster.node(3).runs_on(&first_release());
-        cluster.start_all();
-        cluster.leader();
-        let mut alice = Watcher::register(&cluster, 1, "alice");
-        let mut bob = Watcher::register(&cluster, 2, "bob");
-        alice.talk(bob.user(), 1);
-        alice.sees(&[bob.user()]);
-        bob.sees(&[alice.user()]);
-        let paths = cluster.paths();
-        assert!(paths.seen_by(1, MessageKind::Presence) > 0, "from server 2");
-        assert_eq!(paths.seen_by(3, MessageKind::Presence), 0);
-        cluster.same_state();
+    cluster.start_all();
+    cluster.leader();
+    let mut alice = Watcher::register(&cluster, 1, "alice");
+    let mut bob = Watcher::register(&cluster, 2, "bob");
+    alice.talk(bob.user(), 1);
+    alice.sees(&[bob.user()]);
+    bob.sees(&[alice.user()]);
+    let paths = cluster.paths();
+    assert!(paths.seen_by(1, MessageKind::Presence) > 0, "from server 2");
+    assert_eq!(paths.seen_by(3, MessageKind::Presence), 0);
+    cluster.same_state();
 }
 
 #[test]
@@ -40,32 +40,32 @@ fn a_server_without_user_commands_is_called_too_old() {
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
-        let west = Cluster::setup().named("west").start(1);
-        let mut east = Cluster::setup().named("east").of(1);
-        east.node(1).runs_on(&first_release());
-        east.start_all();
-        west.leader();
-        east.leader();
-        west.trusts(east.address(1), &east.fingerprint());
-        east.trusts(west.address(1), &west.fingerprint());
-        rooms::create(&west, &["ops"]);
-        let (alice, bob) = (west.person("alice"), east.person("bob"));
-        bob.register();
-        let tail = bob.tail();
-        alice.send("bob@east", &["before"]);
-        tail.wait_for(1, SOON);
-        let output = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
-        let why = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(!output.status.success() && why.contains("too old to share rooms"), "{output:?}");
-        alice.send("#ops", &["at home"]);
-        alice.send("bob@east", &["after"]);
-        let heard: Vec<_> = tail.wait_for(2, SOON).into_iter().map(|said| said.text).collect();
-        assert_eq!(heard, ["before", "after"]);
-        bob.send("alice@west", &["I hear you"]);
-        let tail = alice.tail();
-        wait_until(SOON, "alice hears him", || {
-            tail.said().iter().any(|said| said.text == "I hear you").then_some(())
-        });
+    let west = Cluster::setup().named("west").start(1);
+    let mut east = Cluster::setup().named("east").of(1);
+    east.node(1).runs_on(&first_release());
+    east.start_all();
+    west.leader();
+    east.leader();
+    west.trusts(east.address(1), &east.fingerprint());
+    east.trusts(west.address(1), &west.fingerprint());
+    rooms::create(&west, &["ops"]);
+    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    bob.register();
+    let tail = bob.tail();
+    alice.send("bob@east", &["before"]);
+    tail.wait_for(1, SOON);
+    let output = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
+    let why = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(!output.status.success() && why.contains("too old to share rooms"), "{output:?}");
+    alice.send("#ops", &["at home"]);
+    alice.send("bob@east", &["after"]);
+    let heard: Vec<_> = tail.wait_for(2, SOON).into_iter().map(|said| said.text).collect();
+    assert_eq!(heard, ["before", "after"]);
+    bob.send("alice@west", &["I hear you"]);
+    let tail = alice.tail();
+    wait_until(SOON, "alice hears him", || {
+        tail.said().iter().any(|said| said.text == "I hear you").then_some(())
+    });
 }
 
 #[test]

@@ -76,4 +76,3 @@ fn all_take_part(cluster: &Cluster) {
         (all.len() == cluster.node_ids().len() && all.iter().all(serve)).then_some(())
     });
 }
-

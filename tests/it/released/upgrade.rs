@@ -108,4 +108,3 @@ fn downgrades_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
     cluster.up(1);
     cluster.leader_among(&[1]);
 }
-
