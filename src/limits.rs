@@ -204,6 +204,8 @@ pub(crate) const STORE_BACKLOG_BYTES: usize = 16 * 1024 * 1024;
 
 /// Sessions per server, logged in or not.
 pub const SESSIONS: usize = 20_000;
+/// Those among them that are logged in as one user.
+pub(crate) const USER_SESSIONS: usize = SESSIONS / 10;
 /// Pending logins per server.
 pub const PENDING_LOGINS: usize = 512;
 /// Pending logins from one IPv4 address or one IPv6 /64. Many users may share an address. Eight
@@ -327,12 +329,23 @@ pub(crate) const DEVICES_LISTED: usize = 1024;
 pub(crate) const ROOM_MEMBERS: usize = 10_000;
 /// Rows of members in all rooms together: about 170 MB of memory.
 pub(crate) const ROOM_ROWS: usize = 1_000_000;
-/// Rooms, including archived ones.
+/// Rows of [`ROOM_ROWS`] that one user adds by inviting or banning people who then do not join.
+pub(crate) const USER_ADDED_ROWS: usize = ROOM_ROWS / 20;
+/// Rooms that have not ended, including archived ones.
 pub const ROOMS: usize = 100_000;
+/// Those among them that one user has created.
+pub(crate) const USER_ROOMS: usize = ROOMS / 20;
+/// Ended rooms of one user whose rows are kept. Beyond this, the user's next room takes the place of
+/// the oldest: so many rooms later, no client still writes to that one.
+pub(crate) const USER_ENDED_ROOMS: usize = 1_000;
+/// Former names of a room. Bounded, because each log entry with a message writes the room's row.
+pub(crate) const FORMER_NAMES: usize = 8;
 /// Rooms that two clusters share, in each direction.
 pub(crate) const LINK_ROOMS: usize = 1_000;
-/// Copies of one other cluster's rooms, including ended ones. A copy stays when its room ends, and
-/// counts against [`ROOMS`].
+/// Those among them that one user has created.
+pub(crate) const USER_LINK_ROOMS: usize = LINK_ROOMS / 4;
+/// Copies of one other cluster's rooms, including ended ones: a copy stays, with its history, when
+/// its room is no longer shared.
 pub(crate) const LINK_ROOMS_EVER: usize = 10_000;
 /// Users of other clusters can join while there are fewer rows of members than this: the rest of
 /// [`ROOM_ROWS`] is for users of this cluster.
@@ -360,6 +373,8 @@ pub const ROOM_PAGE: usize = 500;
 /// Searches that run at a time on a server. Each has up to two threads of low priority, which share
 /// the processor's cores with all others.
 pub(crate) const SEARCHES: usize = 4;
+/// Those among them that are one user's. A search that was replaced counts until it has stopped.
+pub(crate) const USER_SEARCHES: usize = SEARCHES - 1;
 /// Messages that a search returns. People look for a few, and narrow the search if there are more.
 /// They are buffered until no newer match can be found: at most 16 MB.
 pub const SEARCH_RESULTS: usize = 1000;
@@ -415,6 +430,8 @@ pub(crate) const PRESENCE_QUEUE: usize = 64;
 pub const REQUESTS: usize = 8;
 /// Bytes of message bodies that all sessions of a server hold until they are committed.
 pub(crate) const HELD_BYTES: usize = 128 * 1024 * 1024;
+/// Those among them that are one user's.
+pub(crate) const USER_HELD_BYTES: usize = HELD_BYTES / 4;
 /// Passwords that wait to be hashed. One is hashed at a time, which takes about 30 ms.
 pub(crate) const PASSWORDS: usize = 64;
 /// Waiting passwords from one IPv4 address or one IPv6 /64.

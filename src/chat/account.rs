@@ -39,8 +39,8 @@ impl State {
         emit_change_result(changes, set.by, set.change, result.map(drop));
         // A repeated command must not revoke devices that were added since it was first applied.
         if result == Ok(true) && !set.keep_devices {
-            let owned = self.devices_of(set.user).filter(|known| known.row.hook().is_none());
-            let owned: Vec<_> = owned.map(|known| known.row.id).collect();
+            let owned = self.valid_devices(set.user).filter(|row| row.hook().is_none());
+            let owned: Vec<_> = owned.map(|row| row.id).collect();
             for other in owned.into_iter().filter(|id| *id != set.by.device) {
                 self.revoke(changes, other);
             }
@@ -84,10 +84,7 @@ impl State {
     /// Invalidates the device's token and its sessions.
     pub(super) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
         self.end_session(changes, device);
-        if let Some(known) = self.devices.get_mut(&device) {
-            known.row.revoked = true;
-            known.row.token_hash = [0; 32];
-        }
+        self.edit_device(device, |row| (row.revoked, row.token_hash) = (true, [0; 32]));
     }
 
     /// Ends the device's session, and fences its commands.

@@ -10,8 +10,6 @@ use super::name::UserName;
 use super::refusal::Refusal;
 use super::state::{Device, State};
 use super::write::{self, User};
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 
 /// A device as requested by a registration or by a login with the password.
 struct DeviceRequest<'a> {
@@ -123,15 +121,7 @@ impl State {
         row.token_hash = token_hash;
         row.revoked = false;
         row.key.clone_from(key);
-        let sent = BTreeMap::new();
-        match self.devices.entry(id) {
-            Entry::Occupied(mut there) => there.get_mut().row = row,
-            Entry::Vacant(place) => {
-                place.insert(Device { row, sent });
-            }
-        }
-        self.owned.entry(user).or_default().insert(id);
-        changes.devices.insert(id);
+        self.insert_device(changes, row);
         Ok(())
     }
 

@@ -26,8 +26,7 @@ impl State {
     /// numbers that the deletions consume.
     #[must_use]
     pub(crate) fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
-        let mut rows = self.devices_of(user).map(|known| &known.row);
-        rows.find(|row| row.revoked && row.epoch == 0).map(|row| row.id)
+        self.owned.get(&user)?.unused.first().copied()
     }
 
     /// Checks whether a user's messages in a conversation can be deleted from here.

@@ -68,6 +68,8 @@ pub enum Event {
     },
     /// A conversation was created.
     Opened { conversation: ConversationId },
+    /// A user was renamed or deleted. Goes to those who have a direct conversation with them.
+    Renamed { user: UserId },
     /// A room was created or changed: its members need the new settings.
     RoomChanged { room: ConversationId },
     /// A user's role or notification level in a room changed. Goes to that user, and in small rooms

@@ -44,8 +44,11 @@ impl State {
         if is_there {
             return Ok(());
         }
+        let added_by = self.check_adding(author.user, room, user)?;
         if !self.is_local(user) {
-            return self.set_remote_role(changes, author, id, (user, role));
+            self.set_remote_role(changes, author, id, (user, role))?;
+            self.note_adder(id, user, added_by);
+            return Ok(());
         }
         if before == RoomRole::Owner
             && role.is_present()
@@ -61,6 +64,7 @@ impl State {
             self.change_member(changes, id, user, role)?;
         }
         self.note_change(id, user, author.change);
+        self.note_adder(id, user, added_by);
         if let Some(note) = note {
             self.add_note_body(changes, author, id, note.body_with(reason));
         }
@@ -98,6 +102,15 @@ impl State {
     pub(super) fn note_change(&mut self, id: ConversationId, user: UserId, change: ChangeId) {
         if let Some(member) = self.rooms.get_mut(&id).and_then(|room| room.member_mut(user)) {
             member.changes = [change, member.changes[0]];
+        }
+    }
+
+    /// Counts a row that this entry has added against the limit of the user who caused it.
+    fn note_adder(&mut self, id: ConversationId, user: UserId, added_by: Option<u64>) {
+        if let Some((added_by, row)) =
+            added_by.zip(self.room(id).and_then(|room| room.member(user)))
+        {
+            self.index_member(RoomMember { added_by, ..row.clone() });
         }
     }
 
@@ -154,7 +167,7 @@ impl State {
     ) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
         let known = room.member(user);
-        let has_row = known.is_some() || self.room_rows < limits::ROOM_ROWS;
+        let has_row = known.is_some() || self.member_rows() < limits::ROOM_ROWS;
         if room.present().len() >= limits::ROOM_MEMBERS || !has_row {
             return Err(Refusal::RoomFull);
         }
@@ -173,6 +186,8 @@ impl State {
             notes_read: room.row.notes,
             mentions: Box::default(),
             changes: known.map_or_else(Default::default, |known| known.changes),
+            added_by: 0,
+            is_unconfirmed: false,
         };
         self.put_member(changes, row);
         Ok(())
@@ -188,13 +203,13 @@ impl State {
     ) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
         let known = room.member(user).cloned();
-        if known.is_none() && self.room_rows >= limits::ROOM_ROWS {
+        if known.is_none() && self.member_rows() >= limits::ROOM_ROWS {
             return Err(Refusal::RoomFull);
         }
         let fresh = || RoomMember { room: id, user, ..RoomMember::default() };
         let row = known.unwrap_or_else(fresh);
         let voiced = row.voiced && role.is_present();
-        self.put_member(changes, RoomMember { role, voiced, ..row });
+        self.put_member(changes, RoomMember { role, voiced, is_unconfirmed: false, ..row });
         Ok(())
     }
 
@@ -210,24 +225,6 @@ impl State {
         if concerns_user {
             changes.events.push(Event::RoleChanged { room, user });
         }
-    }
-
-    /// Adds a member's row to the state.
-    pub(super) fn index_member(&mut self, row: RoomMember) {
-        let Some(room) = self.rooms.get_mut(&row.room) else { return };
-        if room.member(row.user).is_none() {
-            self.room_rows += 1;
-        }
-        let listed = self.memberships.entry(row.user).or_default();
-        if row.role > RoomRole::None {
-            listed.insert(row.room);
-        } else {
-            listed.remove(&row.room);
-        }
-        if listed.is_empty() {
-            self.memberships.remove(&row.user);
-        }
-        room.put(row);
     }
 
     /// Appoints a new owner if the last one has left. A room without messages ends when its last
@@ -253,7 +250,7 @@ impl State {
         } else if room.present().is_empty()
             && row.last_seq == row.notes
             && !row.default
-            && !self.hooks().any(|(_, room)| room == id)
+            && !self.has_hook(id)
         {
             self.end_room(changes, id);
         }
@@ -261,11 +258,8 @@ impl State {
 
     pub(super) fn end_room(&mut self, changes: &mut Changes, id: ConversationId) {
         self.end_sharing(changes, id);
-        let Some(room) = self.rooms.get_mut(&id) else { return };
-        if let Some(name) = room.row.name.take() {
-            self.room_names.remove(&name);
-        }
-        changes.rooms.insert(id);
+        self.edit_room(changes, id, |row| (row.name, row.former_names) = (None, Vec::new()));
+        let Some(room) = self.rooms.get(&id) else { return };
         let invited = room.members().iter().filter(|member| member.role == RoomRole::Invited);
         for member in invited.cloned().collect::<Vec<_>>() {
             self.put_member(changes, RoomMember { role: RoomRole::None, ..member });

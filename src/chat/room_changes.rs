@@ -10,6 +10,7 @@ use super::name::RoomName;
 use super::note::Note;
 use super::refusal::Refusal;
 use super::rooms::RoomState;
+use super::space::{HistorySpace, Retention};
 use super::state::{ADMIN_FORMAT, ROOMS_FORMAT, State};
 use super::write::{Room, RoomMember, RoomRole};
 use crate::limits;
@@ -53,7 +54,7 @@ impl State {
         };
         let room = self.rooms.get(&order.room);
         match &order.action {
-            RoomAction::Create { .. } => self.has_created(order.change),
+            RoomAction::Create { name, .. } => self.has_created(order.change, name),
             RoomAction::Set { setting, .. } => room.is_some_and(|room| is_set(&room.row, setting)),
             RoomAction::SetRole { user, role } => room.is_some_and(|room| {
                 // A user who joins an empty room becomes its owner instead.
@@ -123,7 +124,7 @@ impl State {
     ) -> Result<(), Refusal> {
         let name = local_room_name(name)?;
         check_topic(topic)?;
-        if self.has_created(author.change) {
+        if self.has_created(author.change, name.as_str()) {
             return Ok(());
         }
         if let Some(known) = self.room_named(&name) {
@@ -132,33 +133,67 @@ impl State {
             let is_same = known.row.topic == topic && known.row.private == private;
             return if is_own && is_same { Ok(()) } else { Err(Refusal::RoomNameTaken) };
         }
-        if self.rooms.len() >= limits::ROOMS || self.room_rows >= limits::ROOM_ROWS {
-            return Err(Refusal::RoomFull);
-        }
-        self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
-        let id = ConversationId::new(0, self.meta.last_conversation);
-        let row = Room {
-            id,
-            name: Some(name.clone()),
+        self.check_new_room(author.user, &name, private)?;
+        self.release_former_name(changes, &name);
+        let creator = author.user.filter(|_| self.guards_rooms());
+        let empty = self.empty_room(changes, creator);
+        let (id, first) = (empty.id, empty.last_seq + 1);
+        self.add_room(Room {
+            name: Some(name),
             created_by: author.change,
+            creator,
             topic: topic.to_owned(),
             private,
-            shared_from: (!private).then_some(1),
+            shared_from: (!private).then_some(first),
             created_at_ms: self.stamp(author).map_or(0, |(_, at_ms)| at_ms),
             topic_set: self.stamp(author).filter(|_| !topic.is_empty()),
-            ..Room::default()
-        };
-        self.room_names.insert(name, id);
-        self.rooms.insert(id, RoomState::new(row));
+            ..empty
+        });
         changes.rooms.insert(id);
         if let Some(user) = author.user {
-            let role = RoomRole::Owner;
-            let owner = RoomMember { room: id, user, role, visible_from: 1, ..Default::default() };
-            self.put_member(changes, RoomMember { since: 1, ..owner });
+            let (role, last) = (RoomRole::Owner, first - 1);
+            let owner = RoomMember { room: id, user, role, ..Default::default() };
+            let owner = RoomMember { delivered: last, read: last, notes_read: last, ..owner };
+            self.put_member(changes, RoomMember { since: first, visible_from: first, ..owner });
         }
         self.add_note(changes, author, id, &Note::Created);
         changes.events.push(Event::RoomChanged { room: id });
         Ok(())
+    }
+
+    /// The row for a new room, without name and settings. If it replaces an ended room, it continues
+    /// that one's history, which has only notes and is hidden from the new members.
+    fn empty_room(&mut self, changes: &mut Changes, creator: Option<UserId>) -> Room {
+        let ended = creator.and_then(|user| self.room(self.room_to_replace(user)?));
+        let Some(ended) = ended else {
+            self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
+            return Room {
+                id: ConversationId::new(0, self.meta.last_conversation),
+                ..Room::default()
+            };
+        };
+        let old = &ended.row;
+        let row = Room {
+            id: old.id,
+            version: old.version + 1,
+            last_seq: old.last_seq,
+            notes: old.notes,
+            recent_notes: old.recent_notes.clone(),
+            space: HistorySpace { retention: Retention::default(), ..old.space },
+            ..Room::default()
+        };
+        let banned = ended.members().iter().filter(|member| member.role == RoomRole::Banned);
+        for member in banned.cloned().collect::<Vec<_>>() {
+            self.put_member(changes, RoomMember { role: RoomRole::None, ..member });
+        }
+        row
+    }
+
+    /// Makes the room that once had this name forget it, because a room gets it now.
+    fn release_former_name(&mut self, changes: &mut Changes, name: &RoomName) {
+        if let Some(&holder) = self.room_index.former_names.get(name) {
+            self.edit_room(changes, holder, |row| row.former_names.retain(|other| other != name));
+        }
     }
 
     /// The author and time of a room change. Rows have them from [`ADMIN_FORMAT`] on.
@@ -168,9 +203,12 @@ impl State {
     }
 
     /// Whether this change has already created a room, even one that was renamed since.
-    fn has_created(&self, change: ChangeId) -> bool {
-        let mut newest = self.rooms.values().rev().take(RECENT_ROOMS);
-        newest.any(|room| room.row.created_by == change)
+    fn has_created(&self, change: ChangeId, name: &str) -> bool {
+        let newest = self.rooms.values().rev().take(RECENT_ROOMS);
+        // A room that replaces an ended one has an old ID.
+        let named = RoomName::exact(name).ok().and_then(|name| self.room_named(&name));
+        let named = named.filter(|room| room.row.creator.is_some());
+        newest.chain(named).any(|room| room.row.created_by == change)
     }
 
     fn set_in_room(
@@ -201,48 +239,59 @@ impl State {
         if room.row.version != version {
             return Err(Refusal::RoomChanged);
         }
-        self.check_setting(&room.row, setting)?;
-        let stamp = self.stamp(author).filter(|_| matches!(setting, RoomSetting::Topic(_)));
-        let Some(room) = self.rooms.get_mut(&id) else { return Err(Refusal::NoSuchConversation) };
-        let old_name = room.row.name.clone();
-        let note = set(&mut room.row, setting);
-        room.row.version += 1;
-        room.row.topic_set = stamp.or(room.row.topic_set);
-        let (name, is_default) = (room.row.name.clone(), room.row.default && !room.row.archived);
-        if let (Some(old), Some(new)) = (old_name, name) {
-            self.room_names.remove(&old);
-            self.room_names.insert(new, id);
-        }
-        if is_default {
-            self.default_rooms.insert(id);
-        } else {
-            self.default_rooms.remove(&id);
-        }
-        changes.rooms.insert(id);
-        self.export_settings(changes, id);
-        self.add_note(changes, author, id, &note);
-        changes.events.push(Event::RoomChanged { room: id });
+        self.check_setting(author.user, &room.row, setting)?;
+        self.put_setting(changes, author, id, setting);
         Ok(())
     }
 
-    /// Checks whether a room can have this setting.
-    fn check_setting(&self, row: &Room, setting: &RoomSetting) -> Result<(), Refusal> {
-        let becomes_default = match setting {
+    fn put_setting(
+        &mut self,
+        changes: &mut Changes,
+        author: Author,
+        id: ConversationId,
+        setting: &RoomSetting,
+    ) {
+        let is_guarded = self.guards_rooms();
+        match setting {
             RoomSetting::Name(name) => {
-                let name = local_room_name(name)?;
-                let is_taken = self.room_names.contains_key(&name);
-                return if is_taken { Err(Refusal::RoomNameTaken) } else { Ok(()) };
+                if let Ok(name) = RoomName::exact(name) {
+                    self.release_former_name(changes, &name);
+                }
             }
-            RoomSetting::Topic(topic) => return check_topic(topic),
-            RoomSetting::Default(on) => *on && !row.archived,
-            RoomSetting::Archived(on) => !on && row.default,
-            RoomSetting::Private(_)
-            | RoomSetting::Moderated(_)
-            | RoomSetting::SharedHistory(_)
-            | RoomSetting::OpenTopic(_) => false,
+            RoomSetting::Private(true) if is_guarded => self.uninvite_everybody(changes, id),
+            RoomSetting::Private(false) if is_guarded => {
+                // Copies move the start of the shared history only if it was not shared before.
+                self.edit_room(changes, id, |row| row.shared_from = None);
+                self.export_settings(changes, id);
+            }
+            _ => {}
+        }
+        let stamp = self.stamp(author).filter(|_| matches!(setting, RoomSetting::Topic(_)));
+        let notes = self.edit_room(changes, id, |row| {
+            row.version += 1;
+            row.topic_set = stamp.or(row.topic_set);
+            set(row, setting, is_guarded)
+        });
+        self.export_settings(changes, id);
+        for note in notes.unwrap_or_default() {
+            self.add_note(changes, author, id, &note);
+        }
+        changes.events.push(Event::RoomChanged { room: id });
+    }
+
+    /// Applies the stricter rules to the private rooms of earlier formats, once.
+    pub(super) fn close_private_rooms(&mut self, changes: &mut Changes) {
+        let is_own = |row: &&Room| row.private && row.name.is_some() && row.original.is_none();
+        let missing = |row: &Room| match row.shared_from {
+            // Only a public room shares its first note, so this one was made private later.
+            Some(1) => Some((row.id, RoomSetting::Private(true))),
+            _ => row.default.then_some((row.id, RoomSetting::Default(false))),
         };
-        let is_full = self.default_rooms.len() >= limits::DEFAULT_ROOMS;
-        if becomes_default && is_full { Err(Refusal::RoomFull) } else { Ok(()) }
+        let open = self.rooms.values().map(|room| &room.row).filter(is_own).filter_map(missing);
+        let author = Author { user: None, change: ChangeId::default() };
+        for (id, setting) in open.collect::<Vec<_>>() {
+            self.put_setting(changes, author, id, &setting);
+        }
     }
 
     /// The room, if the author may know that it exists.
@@ -304,7 +353,7 @@ impl State {
 }
 
 /// Validates a name for a room of this cluster.
-fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
+pub(super) fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
     let name = RoomName::exact(name).ok().filter(RoomName::is_local);
     name.ok_or(Refusal::RoomNameInvalid)
 }
@@ -314,7 +363,7 @@ pub(super) fn check_topic(topic: &str) -> Result<(), Refusal> {
     fits.then_some(()).ok_or(Refusal::TopicInvalid)
 }
 
-fn is_set(row: &Room, setting: &RoomSetting) -> bool {
+pub(super) fn is_set(row: &Room, setting: &RoomSetting) -> bool {
     match setting {
         RoomSetting::Name(name) => row.name.as_ref().is_some_and(|known| known.as_str() == name),
         RoomSetting::Topic(topic) => row.topic == *topic,
@@ -327,8 +376,25 @@ fn is_set(row: &Room, setting: &RoomSetting) -> bool {
     }
 }
 
-/// Changes the row, and returns the note about it.
-fn set(row: &mut Room, setting: &RoomSetting) -> Note {
+/// Changes the row, and returns the notes about it. With `is_guarded`, a setting has the same
+/// consequences as at the room's creation.
+pub(super) fn set(row: &mut Room, setting: &RoomSetting, is_guarded: bool) -> Vec<Note> {
+    let mut implied = None;
+    match setting {
+        RoomSetting::Name(_) if is_guarded => {
+            row.former_names.extend(row.name.clone());
+            row.former_names.drain(..row.former_names.len().saturating_sub(limits::FORMER_NAMES));
+        }
+        RoomSetting::Private(on) if is_guarded => {
+            set_one(row, &RoomSetting::SharedHistory(!on));
+            implied = (*on && row.default).then(|| set_one(row, &RoomSetting::Default(false)));
+        }
+        _ => {}
+    }
+    std::iter::once(set_one(row, setting)).chain(implied).collect()
+}
+
+fn set_one(row: &mut Room, setting: &RoomSetting) -> Note {
     let switch = |name: &str, on: bool| Note::Set(name.to_owned(), on);
     match setting {
         RoomSetting::Name(name) => {

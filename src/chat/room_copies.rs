@@ -15,7 +15,6 @@ use super::name::{FullName, RoomName};
 use super::note::Note;
 use super::refusal::Refusal;
 use super::room_changes::{Author, check_topic};
-use super::rooms::RoomState;
 use super::sends::fits;
 use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
@@ -55,7 +54,10 @@ impl State {
             Some(id) => id,
             None => self.add_copy(number, original)?,
         };
-        self.name_copy(id, name);
+        self.edit_room(changes, id, |row| row.name = Some(name));
+        if !received.is_open {
+            self.remove_unconfirmed(changes, id);
+        }
         let room = self.rooms.get_mut(&id).ok_or(Rejected)?;
         let next = room.row.last_seq + 1;
         let row = &mut room.row;
@@ -69,25 +71,46 @@ impl State {
         Ok(())
     }
 
+    /// Undoes the joins that the owner had not seen when it closed the room. It will refuse them,
+    /// but only after the messages that were written meanwhile.
+    fn remove_unconfirmed(&mut self, changes: &mut Changes, id: ConversationId) {
+        let Some(room) = self.room(id).filter(|room| !room.row.private) else { return };
+        let present = room.present().iter().filter_map(|user| room.member(*user));
+        for member in present.filter(|member| member.is_unconfirmed).cloned().collect::<Vec<_>>() {
+            let row = RoomMember { role: RoomRole::None, is_unconfirmed: false, ..member };
+            self.put_member(changes, row);
+        }
+    }
+
+    fn set_unconfirmed(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        user: UserId,
+        on: bool,
+    ) {
+        let member = self.rooms.get_mut(&id).and_then(|room| room.member_mut(user));
+        if let Some(member) = member.filter(|member| member.is_unconfirmed != on) {
+            member.is_unconfirmed = on;
+            changes.room_members.insert((id, user));
+        }
+    }
+
     fn add_copy(
         &mut self,
         number: LinkNumber,
         original: ConversationId,
     ) -> Result<ConversationId, Rejected> {
-        let all = self.copies_of(number);
-        let is_open = |id: &&ConversationId| self.room(**id).is_some_and(|r| r.row.name.is_some());
-        let is_full = all.len() >= limits::LINK_ROOMS_EVER
-            || all.iter().filter(is_open).count() >= limits::LINK_ROOMS;
-        if is_full || self.rooms.len() >= limits::ROOMS {
+        let is_full = self.room_index.copies.of(number) >= limits::LINK_ROOMS_EVER
+            || self.room_index.open_copies.of(number) >= limits::LINK_ROOMS;
+        if is_full || self.has_all_rooms() {
             return Err(Rejected);
         }
         self.count_row(number)?;
         self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
         let id = ConversationId::new(0, self.meta.last_conversation);
         let original = OriginalRoom { link: number, id: original, members: 0 };
-        let row = Room { id, original: Some(original), ..Room::default() };
-        self.copies.insert((number, original.id), id);
-        self.rooms.insert(id, RoomState::new(row));
+        self.add_room(Room { id, original: Some(original), ..Room::default() });
         Ok(id)
     }
 
@@ -95,14 +118,6 @@ impl State {
     fn copies_of(&self, number: LinkNumber) -> Vec<ConversationId> {
         let all = (number, ConversationId(0))..=(number, ConversationId(u64::MAX));
         self.copies.range(all).map(|(_, id)| *id).collect()
-    }
-
-    fn name_copy(&mut self, id: ConversationId, name: RoomName) {
-        let Some(room) = self.rooms.get_mut(&id) else { return };
-        if let Some(old) = room.row.name.replace(name.clone()) {
-            self.room_names.remove(&old);
-        }
-        self.room_names.insert(name, id);
     }
 
     /// Gives the copies of a cluster's rooms its new alias.
@@ -114,8 +129,7 @@ impl State {
                 continue;
             };
             if let Ok(name) = RoomName::exact(&format!("{name}@{alias}")) {
-                self.name_copy(id, name);
-                changes.rooms.insert(id);
+                self.edit_room(changes, id, |row| row.name = Some(name));
                 changes.events.push(Event::RoomChanged { room: id });
             }
         }
@@ -284,6 +298,9 @@ impl State {
         let before = room.role(user);
         let is_late = is_answer && answers != last;
         let is_needless = !is_answer && role == RoomRole::Invited && before > role;
+        if is_answer && !is_late {
+            self.set_unconfirmed(changes, id, user, false);
+        }
         if is_late || is_needless || before == role {
             return Ok(());
         }
@@ -323,6 +340,8 @@ impl State {
             let is_open = self.links.get(&original.link).is_some_and(Link::is_open);
             is_open.then_some(()).ok_or(Refusal::NotLinked)?;
             self.join(changes, id, user, role, false)?;
+            let is_uninvited = before != RoomRole::Invited;
+            self.set_unconfirmed(changes, id, user, is_uninvited && self.guards_rooms());
         } else {
             self.change_member(changes, id, user, role)?;
         }

@@ -14,12 +14,14 @@ pub struct RoomState {
     members: Vec<RoomMember>,
     /// The users who are in the room now, sorted. Events share this list.
     present: Arc<Vec<UserId>>,
+    /// Number of owners, so that a join or leave need not visit the members.
+    owners: usize,
 }
 
 impl RoomState {
     #[must_use]
     pub fn new(row: Room) -> Self {
-        Self { row, members: Vec::new(), present: Arc::default() }
+        Self { row, members: Vec::new(), present: Arc::default(), owners: 0 }
     }
 
     /// A user's row, even if they have left or are only invited.
@@ -120,6 +122,8 @@ impl RoomState {
     /// Adds a user's row, or replaces it.
     pub(super) fn put(&mut self, row: RoomMember) {
         let (user, is_present) = (row.user, row.role.is_present());
+        self.owners += usize::from(row.role == RoomRole::Owner);
+        self.owners -= usize::from(self.role(user) == RoomRole::Owner);
         match self.members.binary_search_by_key(&user, |member| member.user) {
             Ok(place) => self.members[place] = row,
             Err(place) => insert(&mut self.members, place, row),
@@ -146,12 +150,12 @@ impl RoomState {
         leaving: UserId,
         is_local: impl Fn(UserId) -> bool,
     ) -> Option<UserId> {
-        let present = || self.members.iter().filter(|member| member.role.is_present());
-        if present().any(|member| member.role == RoomRole::Owner) {
+        if self.owners > 0 {
             return None;
         }
+        let present = self.present.iter().filter_map(|user| self.member(*user));
         let rank = |m: &&RoomMember| (m.user == leaving, m.role != RoomRole::Moderator, m.since);
-        present().filter(|member| is_local(member.user)).min_by_key(rank).map(|member| member.user)
+        present.filter(|member| is_local(member.user)).min_by_key(rank).map(|member| member.user)
     }
 }
 

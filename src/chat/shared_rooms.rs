@@ -84,17 +84,20 @@ impl State {
         if link.features & KNOWS_ROOMS == 0 {
             return Err(Refusal::OldCluster);
         }
-        let is_shared = |room: &&RoomState| room.row.shared.contains(&link.number);
-        let shared = || self.rooms.values().filter(is_shared).count();
-        let is_full = !is_shared(&room) && shared() >= limits::LINK_ROOMS;
+        if room.row.shared.contains(&link.number) {
+            return Ok(());
+        }
+        let shared = || self.shared_with(link.number);
+        let creator = room.row.creator;
+        let of_creator = shared().filter(|other| creator.is_some() && other.row.creator == creator);
+        let is_full =
+            shared().count() >= limits::LINK_ROOMS || of_creator.count() >= limits::USER_LINK_ROOMS;
         if is_full { Err(Refusal::RoomFull) } else { Ok(()) }
     }
 
     fn begin_sharing(&mut self, changes: &mut Changes, id: ConversationId, number: LinkNumber) {
-        let Some(room) = self.rooms.get_mut(&id) else { return };
-        if !room.row.shared.contains(&number) {
-            room.row.shared.push(number);
-            changes.rooms.insert(id);
+        if self.room(id).is_some_and(|room| !room.row.shared.contains(&number)) {
+            self.edit_room(changes, id, |row| row.shared.push(number));
         }
         self.export_settings_to(changes, id, number);
     }
@@ -104,6 +107,18 @@ impl State {
         let Some(room) = self.rooms.get(&id) else { return };
         for member in self.guests_of(room, number).cloned().collect::<Vec<_>>() {
             self.put_member(changes, RoomMember { role: RoomRole::None, ..member });
+        }
+    }
+
+    /// Withdraws the invitations of whole clusters. Their users who have joined stay.
+    pub(super) fn uninvite_everybody(&mut self, changes: &mut Changes, id: ConversationId) {
+        for number in self.room(id).map_or_else(Vec::new, |room| room.row.shared.clone()) {
+            let guests = self.room(id).into_iter().flat_map(|room| self.guests_of(room, number));
+            let everybody = guests.filter(|member| member.user.number == 0);
+            for member in everybody.cloned().collect::<Vec<_>>() {
+                self.put_member(changes, RoomMember { role: RoomRole::None, ..member });
+            }
+            self.end_unused_sharing(changes, id, number);
         }
     }
 
@@ -135,10 +150,7 @@ impl State {
         if room.is_none_or(|room| self.guests_of(room, number).next().is_some()) {
             return;
         }
-        if let Some(room) = self.rooms.get_mut(&id) {
-            room.row.shared.retain(|shared| *shared != number);
-            changes.rooms.insert(id);
-        }
+        self.edit_room(changes, id, |row| row.shared.retain(|shared| *shared != number));
         self.export_end(changes, id, number);
     }
 
@@ -149,8 +161,7 @@ impl State {
         let everybody = UserId { cluster: link.cluster, number: 0 };
         let author = Author { user: None, change: ChangeId::default() };
         let removed = Note::Removed(self.name_of(everybody));
-        let shared = self.rooms.values().filter(|room| room.row.shared.contains(&number));
-        let shared = shared.map(|room| (room.row.id, room.present().is_empty()));
+        let shared = self.shared_with(number).map(|room| (room.row.id, room.present().is_empty()));
         for (id, was_empty) in shared.collect::<Vec<_>>() {
             self.remove_users_of(changes, id, number);
             self.end_unused_sharing(changes, id, number);
@@ -163,9 +174,8 @@ impl State {
 
     /// Stops all exports about a room that has ended.
     pub(super) fn end_sharing(&mut self, changes: &mut Changes, id: ConversationId) {
-        let shared = self.rooms.get_mut(&id).map(|room| std::mem::take(&mut room.row.shared));
+        let shared = self.edit_room(changes, id, |row| std::mem::take(&mut row.shared));
         for number in shared.unwrap_or_default() {
-            changes.rooms.insert(id);
             self.export_end(changes, id, number);
         }
     }
@@ -360,7 +370,7 @@ impl State {
             return self.export_end(changes, id, number);
         };
         let before = room.role(user);
-        let has_place = room.member(user).is_some() || self.room_rows < limits::GUEST_ROWS;
+        let has_place = room.member(user).is_some() || self.member_rows() < limits::GUEST_ROWS;
         let is_allowed = match before {
             RoomRole::Banned => false,
             RoomRole::None => joins && !room.row.archived && is_open(room, link) && has_place,

@@ -205,8 +205,7 @@ impl State {
     /// The bytes of a user's messages.
     #[must_use]
     pub(crate) fn bytes_of(&self, user: UserId) -> u64 {
-        let sent = self.devices_of(user).filter_map(|device| device.sent.get(&0));
-        sent.fold(0, |sum, sent| sum.saturating_add(sent.space.bytes))
+        self.owned.get(&user).map_or(0, |owned| u64::try_from(owned.bytes).unwrap_or(u64::MAX))
     }
 
     /// The quota that applies to a user, in bytes.
@@ -241,9 +240,7 @@ impl State {
             space.deletions += u64::from(matches!(body.kind, KIND_DELETION | KIND_EDIT));
         }
         space.bytes = space.bytes.saturating_add(bytes);
-        let device = self.devices.get_mut(&run.device);
-        if let Some(sent) = device.and_then(|device| device.sent.get_mut(&run.group)) {
-            sent.space.bytes = sent.space.bytes.saturating_add(bytes);
+        if run.group == 0 && self.count_device_bytes(run.device, bytes.cast_signed()).is_some() {
             changes.sent.insert((run.device, run.group));
         }
         bytes
@@ -300,9 +297,7 @@ impl State {
             self.adjust_history(changes, history);
         }
         for change in &adjustment.devices {
-            let device = self.devices.get_mut(&change.device);
-            let Some(sent) = device.and_then(|device| device.sent.get_mut(&0)) else { continue };
-            sent.space.bytes = sent.space.bytes.saturating_add_signed(change.bytes);
+            let Some(sent) = self.count_device_bytes(change.device, change.bytes) else { continue };
             sent.space.last_removed = sent.space.last_removed.max(change.last_removed);
             changes.sent.insert((change.device, 0));
         }

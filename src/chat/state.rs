@@ -3,13 +3,15 @@
 
 use super::changes::{Applied, Changes};
 use super::command::Command;
+use super::device_index::Owned;
 use super::event::Event;
 use super::ids::{ClusterId, ConversationId, DeviceId, Group, UserId};
 use super::link::{Link, LinkNumber};
 use super::name::{RoomName, UserName};
+use super::room_index::RoomIndex;
 use super::rooms::{ListedRoom, RoomState};
 use super::shards::ShardMap;
-use super::write::{self, Conversation, Mark, Meta, Room, Sent, User, Write};
+use super::write::{self, Conversation, Mark, Meta, Sent, User, Write};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
@@ -71,7 +73,9 @@ pub struct State {
     pub(super) users: BTreeMap<UserId, User>,
     pub(super) names: BTreeMap<UserName, UserId>,
     pub(super) devices: BTreeMap<DeviceId, Device>,
-    pub(super) owned: BTreeMap<UserId, BTreeSet<DeviceId>>,
+    pub(super) owned: BTreeMap<UserId, Owned>,
+    /// The hooks that are not revoked, by their room.
+    pub(super) room_hooks: BTreeSet<(ConversationId, DeviceId)>,
     pub(super) conversations: BTreeMap<ConversationId, ConversationState>,
     pub(super) direct: BTreeMap<(UserId, UserId), ConversationId>,
     pub(super) rooms: BTreeMap<ConversationId, RoomState>,
@@ -80,8 +84,7 @@ pub struct State {
     pub(super) copies: BTreeMap<(LinkNumber, ConversationId), ConversationId>,
     /// Rooms that new users join automatically.
     pub(super) default_rooms: BTreeSet<ConversationId>,
-    /// Number of rows of members in all rooms.
-    pub(super) room_rows: usize,
+    pub(super) room_index: RoomIndex,
     /// The conversations of each user, and the rooms that they are in or invited to.
     pub(super) memberships: BTreeMap<UserId, BTreeSet<ConversationId>>,
     pub(super) links: BTreeMap<LinkNumber, Link>,
@@ -114,7 +117,7 @@ impl State {
                 Command::Space(command) => self.change_space(&mut changes, command),
                 Command::Shards(command) => self.change_shards(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
-                Command::SetFormat(format) => self.set_format(at_ms, *format),
+                Command::SetFormat(format) => self.set_format(&mut changes, at_ms, *format),
                 Command::ChangeRoom(order) => self.change_room(&mut changes, order),
                 Command::Account(command) => self.apply_to_account(&mut changes, command),
                 Command::ObserveCluster(observed) => {
@@ -150,21 +153,14 @@ impl State {
         match row {
             Write::Meta(meta) => self.meta = meta,
             Write::User(user) => self.index_user(user),
-            Write::Device(row) => {
-                self.owned.entry(row.user).or_default().insert(row.id);
-                self.devices.insert(row.id, Device { row, sent: BTreeMap::new() });
-            }
+            Write::Device(row) => self.add_device_row(row),
             Write::Conversation(row) => self.add_conversation(row),
             Write::Mark(mark) => {
                 if let Some(room) = self.conversations.get_mut(&mark.conversation) {
                     room.marks.insert(mark.user, (mark.delivered, mark.read));
                 }
             }
-            Write::Sent(sent) => {
-                if let Some(device) = self.devices.get_mut(&sent.device) {
-                    device.sent.insert(sent.group, sent);
-                }
-            }
+            Write::Sent(sent) => self.add_sent(sent),
             Write::Link(link) => {
                 self.links.insert(link.number, link);
             }
@@ -228,7 +224,7 @@ impl State {
 
     /// The devices of a user, in order of their IDs.
     pub(crate) fn devices_of(&self, user: UserId) -> impl Iterator<Item = &Device> {
-        let ids = self.owned.get(&user).into_iter().flatten();
+        let ids = self.owned.get(&user).into_iter().flat_map(|owned| &owned.all);
         ids.filter_map(|id| self.devices.get(id))
     }
 
@@ -321,29 +317,16 @@ impl State {
         self.conversations.insert(row.id, ConversationState { row, marks });
     }
 
-    /// Adds a room without its members, or replaces its row.
-    fn add_room(&mut self, row: Room) {
-        if let Some(name) = &row.name {
-            self.room_names.insert(name.clone(), row.id);
-        }
-        if row.default && !row.archived && row.name.is_some() {
-            self.default_rooms.insert(row.id);
-        }
-        if let Some(original) = row.original {
-            self.copies.insert((original.link, original.id), row.id);
-        }
-        match self.rooms.get_mut(&row.id) {
-            Some(room) => room.row = row,
-            None => drop(self.rooms.insert(row.id, RoomState::new(row))),
-        }
-    }
-
-    fn set_format(&mut self, at_ms: u64, format: u32) {
+    fn set_format(&mut self, changes: &mut Changes, at_ms: u64, format: u32) {
         // A server stops before it applies a format that it does not know.
         if format > self.meta.format {
+            let was_guarded = self.guards_rooms();
             self.begin_counting(format);
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
+            if self.guards_rooms() && !was_guarded {
+                self.close_private_rooms(changes);
+            }
         }
     }
 

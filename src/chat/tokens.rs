@@ -7,7 +7,6 @@ use super::ids::DeviceId;
 use super::refusal::Refusal;
 use super::state::{Device, State};
 use super::write::{self, Token};
-use std::collections::BTreeMap;
 
 /// Maximum length of a token's label, which must fit into a table column.
 pub const LABEL_BYTES: usize = 64;
@@ -32,14 +31,14 @@ impl State {
 
     fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
         self.check_admin_format()?;
+        let owned = self.owned.get(&add.user);
         if let Requester::User { by, .. } = add.by {
             self.check_device(by, add.user)?;
             // A stolen token must not create others, which would outlive its revocation.
             if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
                 return Err(Refusal::NotAllowed);
             }
-            let ever = self.devices_of(add.user).filter(|known| known.row.token.is_some());
-            if ever.count() >= USER_TOKENS_EVER {
+            if owned.is_some_and(|owned| owned.tokens_ever >= USER_TOKENS_EVER) {
                 return Err(Refusal::TooManyTokens);
             }
         }
@@ -47,8 +46,7 @@ impl State {
         if add.label.len() > LABEL_BYTES || add.label.contains(char::is_control) {
             return Err(Refusal::LabelInvalid);
         }
-        let is_token = |known: &&Device| known.row.token.is_some() && !known.row.revoked;
-        if self.devices_of(add.user).filter(is_token).count() >= USER_TOKENS {
+        if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
             return Err(Refusal::TooManyTokens);
         }
         match add.hook {
@@ -81,11 +79,10 @@ impl State {
         }
     }
 
-    /// Adds a device that is not known yet.
+    /// Writes a device's row.
     pub(super) fn insert_device(&mut self, changes: &mut Changes, row: write::Device) {
         changes.devices.insert(row.id);
-        self.owned.entry(row.user).or_default().insert(row.id);
-        self.devices.insert(row.id, Device { row, sent: BTreeMap::new() });
+        self.add_device_row(row);
     }
 
     pub(super) fn set_replayed(&mut self, changes: &mut Changes, positions: &[(DeviceId, u64)]) {

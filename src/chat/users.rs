@@ -171,8 +171,8 @@ impl State {
                 user.passwords += 1;
                 if !keep_devices {
                     // Anyone who knew the old password could have created tokens, but not hooks.
-                    let logins = self.devices_of(id).filter(|known| known.row.hook().is_none());
-                    let logins: Vec<_> = logins.map(|known| known.row.id).collect();
+                    let logins = self.valid_devices(id).filter(|row| row.hook().is_none());
+                    let logins: Vec<_> = logins.map(|row| row.id).collect();
                     logins.into_iter().for_each(|device| self.revoke(changes, device));
                 }
             }
@@ -185,6 +185,9 @@ impl State {
 
     /// Writes a user's row and keeps the indexes of names up to date.
     pub(super) fn put_user(&mut self, changes: &mut Changes, user: User) {
+        if self.user(user.id).is_some_and(|old| old.name != user.name) {
+            changes.events.push(Event::Renamed { user: user.id });
+        }
         if let Some(old) = self.users.remove(&user.id).filter(User::has_name) {
             if self.is_local(old.id) {
                 self.names.remove(&old.name);
@@ -206,15 +209,12 @@ impl State {
         self.users.insert(user.id, user);
     }
 
-    fn device_ids(&self, user: UserId) -> Vec<DeviceId> {
-        self.devices_of(user).map(|device| device.row.id).collect()
-    }
-
     /// Ends all sessions of a user. Tokens for bots, hooks and IRC are not revoked, since a login
     /// with the password could not restore them.
     fn log_out(&mut self, changes: &mut Changes, user: UserId) {
-        for id in self.device_ids(user) {
-            if self.device(id).is_some_and(|known| known.row.token.is_some()) {
+        let valid = self.valid_devices(user).map(|row| (row.id, row.token.is_some()));
+        for (id, is_token) in valid.collect::<Vec<_>>() {
+            if is_token {
                 self.end_session(changes, id);
             } else {
                 self.revoke(changes, id);
@@ -224,12 +224,10 @@ impl State {
 
     /// Revokes a user's devices, and removes their keys and labels.
     fn clear_devices(&mut self, changes: &mut Changes, user: UserId) {
-        for id in self.device_ids(user) {
+        for id in self.devices_of(user).map(|known| known.row.id).collect::<Vec<_>>() {
             self.revoke(changes, id);
-            if let Some(known) = self.devices.get_mut(&id) {
-                (known.row.key, known.row.token) = (bytes::Bytes::new(), None);
-                changes.devices.insert(id);
-            }
+            self.edit_device(id, |row| (row.key, row.token) = (bytes::Bytes::new(), None));
+            changes.devices.insert(id);
         }
     }
 

@@ -317,9 +317,15 @@ pub struct Room {
     pub name: Option<RoomName>,
     /// The change that created the room, so that a repeated one finds it.
     pub created_by: ChangeId,
+    /// The user against whose limits the room counts. `None` for an administrator, in copies, and
+    /// in rooms from before [`super::state::SAFEGUARDS_FORMAT`].
+    pub creator: Option<UserId>,
+    /// Earlier names that no room has taken since, oldest first; at most
+    /// [`crate::limits::FORMER_NAMES`]. They are reserved while the room is private.
+    pub former_names: Vec<RoomName>,
     /// At most [`crate::limits::TOPIC_BYTES`]; one line.
     pub topic: String,
-    /// Only invited users may join, and only members see that the room exists.
+    /// Only invited users may join, and only they and the members find the room.
     pub private: bool,
     /// Only moderators and owners may write.
     pub moderated: bool,
@@ -423,6 +429,11 @@ pub struct RoomMember {
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.
     pub changes: [ChangeId; 2],
+    /// Number of the user whose invitation or ban added this row; 0 if none did, and once its user
+    /// has joined.
+    pub added_by: u64,
+    /// In a copy: the user has joined without an invitation, and the owner has not answered yet.
+    pub is_unconfirmed: bool,
 }
 
 /// A member's markers in a direct conversation.

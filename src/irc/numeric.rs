@@ -57,6 +57,7 @@ pub(super) const ERR_NOTREGISTERED: &str = "451";
 pub(super) const ERR_NEEDMOREPARAMS: &str = "461";
 pub(super) const ERR_ALREADYREGISTERED: &str = "462";
 pub(super) const ERR_PASSWDMISMATCH: &str = "464";
+pub(super) const ERR_LINKCHANNEL: &str = "470";
 pub(super) const ERR_CHANNELISFULL: &str = "471";
 pub(super) const ERR_UNKNOWNMODE: &str = "472";
 pub(super) const ERR_INVITEONLYCHAN: &str = "473";

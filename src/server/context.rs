@@ -14,6 +14,7 @@ use super::read_markers::ReadMarkers;
 use super::search::Searches;
 use super::session::SessionContext;
 use super::shards::Shards;
+use super::shares::Shares;
 use crate::client::security::Security;
 use crate::federation::LinkStatuses;
 use crate::federation::guest_slots::GuestSlots;
@@ -50,6 +51,10 @@ pub(crate) struct ServerContext {
     pub searches: Searches,
     /// Bytes of message bodies that all sessions hold.
     pub held: AtomicUsize,
+    /// The same bytes, by user.
+    pub held_by_user: Shares,
+    /// Sessions that are logged in, by user.
+    pub sessions_by_user: Shares,
     pub counts: MessageCounts,
     pub last_backup: LastBackup,
     /// When this process started.

@@ -42,6 +42,7 @@ mod run;
 mod search;
 mod shard_status;
 mod shards;
+mod shares;
 mod space;
 mod status;
 mod unavailable;

@@ -344,6 +344,12 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
             Event::DeviceRefused { device, .. } => Audience::LoggingIn(*device),
             Event::Revoked { device, epoch } => Audience::Revoked(*device, *epoch),
             Event::ReadTime { user, .. } => Audience::Users(Arc::new(vec![*user])),
+            Event::Renamed { user } => {
+                let members = state.conversations_of(*user).flat_map(|direct| &direct.row.members);
+                let mut others: Vec<_> = members.copied().filter(|other| other != user).collect();
+                others.sort_unstable();
+                Audience::Users(Arc::new(others))
+            }
             Event::Changed { device, .. }
             | Event::Outcome { device, .. }
             | Event::Repeated { device, .. }

@@ -319,6 +319,8 @@ impl Supervisor {
             marks: Default::default(),
             searches: Default::default(),
             held: Default::default(),
+            held_by_user: Default::default(),
+            sessions_by_user: Default::default(),
             counts: Default::default(),
             last_backup: super::last_backup::LastBackup::load(&self.config),
             started: self.started,

@@ -419,6 +419,24 @@ fn a_private_room_exists_for_its_members_alone() {
     assert_eq!(until_text(&mut bob, "welcome"), [""; 0]);
 }
 
+#[test]
+fn the_command_line_refuses_what_would_open_a_private_room() {
+    let cluster = Cluster::start(1);
+    create(&cluster, &["hr", "--default"]);
+    let refused = |words: &[&str], why: &str| {
+        let said = cluster.fails(5, &[&["rooms"], words].concat());
+        assert!(said.contains(why), "{said}");
+    };
+    refused(&["create", "board", "--private", "--default"], "cannot be a default room");
+    refused(&["set", "hr", "--private", "on", "--default", "on"], "cannot be a default room");
+    let listed = cluster.done(&["rooms", "list"]);
+    assert!(!listed.contains("board") && !listed.contains("private"), "{listed}");
+    let said = cluster.done(&["rooms", "set", "hr", "--private", "on", "--name", "people"]);
+    assert!(said.contains("#hr is now #people; it is no longer a default room"), "{said}");
+    refused(&["create", "hr"], "former name of a private room");
+    cluster.done(&["rooms", "create", "hr", "--private"]);
+}
+
 /// A client of version 0.1.0 would not understand a room. It receives nothing from rooms, and works
 /// as before.
 #[test]

@@ -1,6 +1,8 @@
 //! Rooms: after every command of many random logs, roles and counts are compared with what the
 //! history says.
 
+mod limits_of_users;
+mod private;
 mod rules;
 
 use crate::chat::command::{
@@ -63,9 +65,13 @@ fn register(name: &str, number: u8) -> Command {
 
 impl World {
     fn new() -> Self {
+        Self::of_format(FORMAT)
+    }
+
+    fn of_format(format: u32) -> Self {
         let mut world = Self::default();
         let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
-        world.state.apply(1, &[found, Command::SetFormat(FORMAT)]);
+        world.state.apply(1, &[found, Command::SetFormat(format)]);
         for (name, number) in NAMES.iter().zip(1..) {
             world.apply(&register(name, number));
         }
@@ -135,6 +141,8 @@ impl World {
         assert!(present().map(|member| &member.user).eq(room.present().iter()));
         let has_owner = present().any(|member| member.role == RoomRole::Owner);
         assert_eq!(has_owner, present().next().is_some(), "nobody owns {:?}", room.row);
+        let is_guarded = self.state.guards_rooms();
+        assert!(!(is_guarded && room.row.private && room.row.default), "{:?}", room.row);
         for member in present() {
             self.check_counts(room, member);
             let known = before.room(room.row.id);

@@ -77,10 +77,10 @@ pub struct CreateArgs {
     /// What the room is about, in one line
     #[arg(long, value_name = "TEXT")]
     pub topic: Option<String>,
-    /// Only invited users can join, and only members see that the room exists
+    /// Only invited users can join or find the room, and they cannot read earlier messages
     #[arg(long)]
     pub private: bool,
-    /// New users are members at once
+    /// New users are members at once; not for private rooms
     #[arg(long)]
     pub default: bool,
     /// User who owns the room [default: the first who joins]
@@ -107,7 +107,7 @@ pub struct SetArgs {
     /// New name of the room
     #[arg(long, value_parser = RoomName::fold)]
     pub name: Option<RoomName>,
-    /// Only invited users can join, and only members see that the room exists
+    /// Only invited users can join or find the room, and they cannot read earlier messages
     #[arg(long, value_enum)]
     pub private: Option<Switch>,
     /// Only moderators and owners can write
@@ -116,7 +116,7 @@ pub struct SetArgs {
     /// New members can read earlier messages, from this change on
     #[arg(long, value_enum)]
     pub shared_history: Option<Switch>,
-    /// New users are members at once
+    /// New users are members at once; not for private rooms
     #[arg(long, value_enum)]
     pub default: Option<Switch>,
     #[command(flatten)]

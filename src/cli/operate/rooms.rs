@@ -120,7 +120,13 @@ fn room_table(rooms: &[Value]) -> String {
     let line = |room: &Value| {
         let settings = ["archived", "private", "moderated", "default"];
         let settings = settings.into_iter().filter(|key| room[*key] == true);
-        let settings = settings.collect::<Vec<_>>().join(",");
+        // Only the exception is named: public rooms share their history, private ones do not.
+        let history = match (room["private"].as_bool(), room["shared_history"].as_bool()) {
+            (Some(true), Some(true)) => Some("shared-history"),
+            (Some(false), Some(false)) => Some("no-history"),
+            _ => None,
+        };
+        let settings = settings.chain(history).collect::<Vec<_>>().join(",");
         format!(
             "{:<20}{:>8}{:>10}  {:<18}{:<19} {}",
             text(room, "room"),
@@ -177,14 +183,14 @@ mod tests {
     #[test]
     fn rooms_are_listed_with_their_settings() {
         let room = json!({
-            "archived": false, "default": true, "last_at": "2026-12-18T12:30:00.000Z",
+            "archived": false, "shared_history": true, "last_at": "2026-12-18T12:30:00.000Z",
             "members": 14, "messages": 120, "private": true, "room": "#ops", "topic": "outages",
         });
         let quiet = json!({ "last_at": null, "members": 0, "messages": 0, "room": "#new" });
         let table = room_table(&[room, quiet]);
         let lines: Vec<Vec<_>> =
             table.lines().map(|line| line.split_whitespace().collect()).collect();
-        let ops = ["#ops", "14", "120", "2026-12-18", "12:30", "private,default", "outages"];
+        let ops = ["#ops", "14", "120", "2026-12-18", "12:30", "private,shared-history", "outages"];
         assert_eq!(lines[1], ops);
         assert_eq!(lines[2], ["#new", "0", "0", "-", "-"]);
     }

@@ -20,6 +20,8 @@ use crate::irc::{names, text};
 use crate::limits;
 use crate::wire::message::ClientMsg;
 
+const NO_INVITATION: &str = "you need an invitation to this room";
+
 pub(super) struct RoomRequest {
     channel: String,
     change: Change,
@@ -141,6 +143,9 @@ impl Translator {
                 Err(error) => error.to_string(),
                 Ok(name) if !name.is_local() => "no such room is shared with you".to_owned(),
                 Ok(name) => {
+                    if let Some(room) = state.private_room_once_named(&name) {
+                        return Err(self.renamed(channel, room));
+                    }
                     let (name, topic) = (name.as_str().to_owned(), String::new());
                     return Ok(Some(RoomAction::Create { name, topic, private: false }));
                 }
@@ -155,6 +160,15 @@ impl Translator {
             self.updates.push_back(Update::Room(room.row.id));
         }
         Ok(None)
+    }
+
+    /// The answer to a `JOIN` of a private room's former name. Only members learn the new one.
+    fn renamed(&self, channel: &str, room: &RoomState) -> Line {
+        if !room.role(self.user).is_present() {
+            return self.numeric(ERR_INVITEONLYCHAN, &[channel], NO_INVITATION);
+        }
+        let name = names::channel(room);
+        self.numeric(ERR_LINKCHANNEL, &[channel, &name], &format!("this room is now {name}"))
     }
 
     /// Clients send `PART` when a window is closed, so a private room is only hidden: the user
@@ -223,9 +237,7 @@ impl Translator {
             (Refusal::RoomNameTaken | Refusal::RoomChanged, _) => {
                 return self.first(Step::Change(request));
             }
-            (Refusal::NoSuchConversation, Change::Join) => {
-                (ERR_INVITEONLYCHAN, "you need an invitation to this room")
-            }
+            (Refusal::NoSuchConversation, Change::Join) => (ERR_INVITEONLYCHAN, NO_INVITATION),
             (Refusal::NoSuchConversation, _) => (ERR_NOSUCHCHANNEL, why.as_str()),
             (Refusal::Banned, _) => (ERR_BANNEDFROMCHAN, why.as_str()),
             (Refusal::RoomFull, _) => (ERR_CHANNELISFULL, why.as_str()),

@@ -15,6 +15,40 @@ use crate::limits;
 /// Maximum number of mode letters processed per command: each can cause a log entry.
 const LETTERS: usize = 16;
 
+/// One letter of a `MODE` command.
+struct Mode {
+    on: bool,
+    letter: char,
+    /// A nick or a mask.
+    argument: Option<String>,
+}
+
+/// Reads the words after the channel, such as `+o-v ann bob +i`.
+fn modes(words: &[String]) -> Vec<Mode> {
+    let (mut all, mut words) = (Vec::new(), words.iter());
+    let (mut next, mut on) = (words.next(), true);
+    while let Some(letters) = next {
+        for letter in letters.chars() {
+            match letter {
+                '+' | '-' => on = letter == '+',
+                _ => {
+                    let argument = if "bovkleIhq".contains(letter) { words.next() } else { None };
+                    all.push(Mode { on, letter, argument: argument.cloned() });
+                }
+            }
+        }
+        next = words.find(|word| word.starts_with(['+', '-']));
+    }
+    all
+}
+
+/// Whether the room is to be private after all these modes; `None` if they do not say. `+i` and
+/// `+s` both close a room, and only `-i` opens it.
+fn privacy(modes: &[Mode]) -> Option<bool> {
+    let last = |letter| modes.iter().rfind(|mode| mode.letter == letter).map(|mode| mode.on);
+    last('s').filter(|on| *on).or(last('i'))
+}
+
 pub(super) fn ban_mask(name: &str) -> String {
     format!("{}!*@*", names::nick(name))
 }
@@ -35,13 +69,20 @@ impl Translator {
         if letters.is_empty() {
             self.list_modes(room, target);
         }
-        let (mut on, mut nicks) = (true, message.params.iter().skip(2));
-        for letter in letters.chars().take(LETTERS) {
-            let nick = if "bovkleIhq".contains(letter) { nicks.next().cloned() } else { None };
+        let modes = modes(message.params.get(1..).unwrap_or_default());
+        // One change for all letters, so that the room is not open between two of them.
+        let private = privacy(&modes);
+        if let Some(on) = private {
+            self.request(target, Change::Set(RoomSetting::Private(on)));
+        }
+        for Mode { on, letter, argument } in modes.into_iter().take(LETTERS) {
             let mut request = |change| self.request(target, change);
-            match (letter, nick) {
-                ('+' | '-', _) => on = letter == '+',
-                ('i' | 's', _) => request(Change::Set(RoomSetting::Private(on))),
+            match (letter, argument) {
+                ('s', _) if !on && private.unwrap_or(room.row.private) => {
+                    let text = "cannot be removed: a private room is never listed, and -i opens it";
+                    self.reply(ERR_UNKNOWNMODE, &["s"], text);
+                }
+                ('i' | 's', _) => {}
                 ('m', _) => request(Change::Set(RoomSetting::Moderated(on))),
                 ('t', _) => request(Change::Set(RoomSetting::OpenTopic(!on))),
                 ('o', Some(nick)) => request(Change::Member(nick, MemberChange::Moderator(on))),
@@ -110,6 +151,27 @@ impl Translator {
             (true, _) => "@",
             (false, true) => "+",
             (false, false) => "",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_final_minus_i_opens_a_room() {
+        let private =
+            |line: &str| privacy(&modes(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()));
+        let long = format!("+{}i", "m".repeat(2 * LETTERS));
+        for line in ["+i", "i", "+s", "+i-s", "-s+i", "-i+s", "+s-i", "-i+i", "+o ann +i", &long] {
+            assert_eq!(private(line), Some(true), "{line}");
+        }
+        for line in ["-i", "-is", "+i-i", "+m -i"] {
+            assert_eq!(private(line), Some(false), "{line}");
+        }
+        for line in ["", "-s", "+s-s", "+b -i", "+m ian"] {
+            assert_eq!(private(line), None, "{line}");
         }
     }
 }

@@ -10,9 +10,10 @@ use crate::chat::ids::{ChangeId, ConversationId, UserId};
 use crate::chat::name::{EVERYBODY, RoomName, UserName};
 use crate::chat::note::{role_of_word, role_word};
 use crate::chat::refusal::Refusal;
+use crate::chat::room_limits::Obstacle;
 use crate::chat::rooms::RoomState;
 use crate::chat::state::{ROOMS_FORMAT, State as Chat};
-use crate::chat::write::RoomRole;
+use crate::chat::write::{Room, RoomRole};
 use crate::clock::rfc3339;
 use crate::limits;
 use crate::server::context::ServerContext;
@@ -195,21 +196,18 @@ async fn create(ctx: &ServerContext, wanted: &CreateRequest) -> Result<String, A
         if let Some(owner) = &wanted.owner {
             user_named(&r.state, owner)?;
         }
-        if wanted.default {
-            check_defaults(&r.state)?;
-        }
-        let is_full = r.state.rooms_from(Bound::Unbounded).count() >= limits::ROOMS;
-        if is_full { Err(full()) } else { Ok(()) }
+        let row = Room { private: wanted.private, ..Room::default() };
+        r.state.check_settings(&row, &[RoomSetting::Default(wanted.default)]).map_err(explain)
     })?;
     let change = ChangeId(rand::random());
     let (by, room) = (Requester::Operator, ConversationId::default());
     let action =
         RoomAction::Create { name: name.as_str().to_owned(), topic, private: wanted.private };
     let order = ChangeRoom { by, change, room, action };
-    let outcome = |chat: &Chat| match chat.room_named(&name) {
+    let outcome = |chat: &Chat| match chat.check_new_room(None, &name, wanted.private) {
         _ if chat.shows(&order) => Some(Ok(())),
-        Some(_) => Some(Err(AdminError::refused(format!("there is a room {name} already")))),
-        None => None,
+        Ok(()) => None,
+        Err(obstacle) => Some(Err(explain(obstacle))),
     };
     commit(ctx, &[Command::ChangeRoom(order.clone())], outcome).await?;
     if wanted.default {
@@ -228,42 +226,59 @@ async fn set_all(ctx: &ServerContext, wanted: &SetRequest) -> Result<String, Adm
     let name = room_name(&wanted.room)?;
     let new_name = wanted.name.as_deref().map(new_name).transpose()?;
     let new_topic = wanted.topic.as_deref().map(topic).transpose()?;
-    let id = ctx.setup.state.read(|r| {
-        let room = named(&r.state, &name)?;
-        if room.row.original.is_some() {
-            return Err(AdminError::refused(Refusal::LocalOnly.to_string()));
-        }
-        if let Some(new) = &new_name
-            && r.state.room_named(new).is_some_and(|other| other.row.id != room.row.id)
-        {
-            return Err(AdminError::refused(format!("there is a room {new} already")));
-        }
-        let (default, archived) = (room.row.default, room.row.archived);
-        let becomes_default =
-            wanted.default.unwrap_or(default) && !wanted.archived.unwrap_or(archived);
-        if becomes_default && (!default || archived) {
-            check_defaults(&r.state)?;
-        }
-        Ok(room.row.id)
-    })?;
+    // The room is closed first and opened after its new topic and name, so that outsiders see no
+    // more of it than they should.
     let settings = [
+        wanted.private.filter(|on| *on).map(RoomSetting::Private),
         new_topic.map(RoomSetting::Topic),
-        wanted.private.map(RoomSetting::Private),
+        new_name.as_ref().map(|new| RoomSetting::Name(new.as_str().to_owned())),
+        wanted.private.filter(|on| !on).map(RoomSetting::Private),
         wanted.moderated.map(RoomSetting::Moderated),
         wanted.shared_history.map(RoomSetting::SharedHistory),
         wanted.default.map(RoomSetting::Default),
         wanted.archived.map(RoomSetting::Archived),
-        new_name.as_ref().map(|new| RoomSetting::Name(new.as_str().to_owned())),
     ];
-    for setting in settings.into_iter().flatten() {
+    let settings: Vec<_> = settings.into_iter().flatten().collect();
+    let before = ctx.setup.state.read(|r| {
+        let room = named(&r.state, &name)?;
+        if room.row.original.is_some() {
+            return Err(AdminError::refused(Refusal::LocalOnly.to_string()));
+        }
+        r.state.check_settings(&room.row, &settings).map_err(explain)?;
+        Ok((room.row.clone(), is_open_to_clusters(room)))
+    })?;
+    let id = before.0.id;
+    for setting in settings {
         set(ctx, id, setting).await?;
     }
-    Ok(match (wanted.archived, new_name) {
+    let done = match (wanted.archived, new_name) {
         (Some(true), _) => format!("{name} is archived: it can only be read"),
         (Some(false), _) => format!("{name} is no longer archived"),
         (None, Some(new)) => format!("{name} is now {new}"),
         (None, None) => format!("{name} is changed"),
-    })
+    };
+    let effects = ctx.setup.state.read(|r| r.state.room(id).map(|now| side_effects(&before, now)));
+    Ok([vec![done.as_str()], effects.unwrap_or_default()].concat().join("; "))
+}
+
+/// Whether everybody in some other cluster is invited.
+fn is_open_to_clusters(room: &RoomState) -> bool {
+    room.members().iter().any(|member| member.user.number == 0 && member.role == RoomRole::Invited)
+}
+
+/// What else has changed because a room became private or public.
+fn side_effects((before, was_open): &(Room, bool), room: &RoomState) -> Vec<&'static str> {
+    let now = &room.row;
+    let (is_closed, is_opened) = (now.private && !before.private, before.private && !now.private);
+    let effects = [
+        (is_closed && before.default && !now.default, "it is no longer a default room"),
+        (
+            is_closed && *was_open && !is_open_to_clusters(room),
+            "users of other clusters now need an invitation of their own",
+        ),
+        (is_opened, "everybody can join it now"),
+    ];
+    effects.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
 }
 
 async fn set(
@@ -329,7 +344,11 @@ fn check_role(
         return Err(AdminError::refused(Refusal::Archived.to_string()));
     }
     if joins && room.present().len() >= limits::ROOM_MEMBERS {
-        return Err(full());
+        let text = format!("the room has {} members already, the maximum", limits::ROOM_MEMBERS);
+        return Err(AdminError::refused(text));
+    }
+    if room.member(user).is_none() && role != before && chat.member_rows() >= limits::ROOM_ROWS {
+        return Err(explain(Obstacle::MemberRows));
     }
     if before == RoomRole::Owner
         && role.is_present()
@@ -372,17 +391,23 @@ fn check_elsewhere(
     }
 }
 
-fn check_defaults(chat: &Chat) -> Result<(), AdminError> {
-    let is_default = |room: &&RoomState| room.row.default && !room.row.archived;
-    if chat.rooms_from(Bound::Unbounded).filter(is_default).count() < limits::DEFAULT_ROOMS {
-        return Ok(());
-    }
-    let text = format!("there are {} default rooms already, the maximum", limits::DEFAULT_ROOMS);
-    Err(AdminError::refused(text))
-}
-
-fn full() -> AdminError {
-    AdminError::refused(Refusal::RoomFull.to_string())
+fn explain(obstacle: Obstacle) -> AdminError {
+    let at_most = |count: usize, what| format!("there are {count} {what} already, the maximum");
+    AdminError::refused(match obstacle {
+        Obstacle::Invalid(refusal) => refusal.to_string(),
+        Obstacle::NameTaken(name) => format!("there is a room {name} already"),
+        Obstacle::FormerName(name) => format!(
+            "{name} is the former name of a private room, whose members may still write to it: \
+             choose another name, or give it to a private room"
+        ),
+        Obstacle::PrivateDefault => {
+            "a private room cannot be a default room: every new user would be in it".to_owned()
+        }
+        Obstacle::DefaultRooms => at_most(limits::DEFAULT_ROOMS, "default rooms"),
+        Obstacle::Rooms => at_most(limits::ROOMS, "rooms"),
+        Obstacle::UserRooms => at_most(limits::USER_ROOMS, "rooms of this user"),
+        Obstacle::MemberRows => at_most(limits::ROOM_ROWS, "present and former members of rooms"),
+    })
 }
 
 pub(super) fn room_name(name: &str) -> Result<RoomName, AdminError> {

@@ -9,6 +9,7 @@ pub(in crate::server) use reader::Reader;
 
 use super::history::History;
 use super::replica::StateReader;
+use super::shares::Shares;
 use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::message::Run;
 use crate::chat::refusal::Refusal;
@@ -54,11 +55,14 @@ pub(crate) struct SearchOrder {
 
 /// The searches that run on a server.
 #[derive(Debug)]
-pub(crate) struct Searches(Arc<Semaphore>);
+pub(crate) struct Searches {
+    all: Arc<Semaphore>,
+    by_user: Shares,
+}
 
 impl Default for Searches {
     fn default() -> Self {
-        Self(Arc::new(Semaphore::new(limits::SEARCHES)))
+        Self { all: Arc::new(Semaphore::new(limits::SEARCHES)), by_user: Shares::default() }
     }
 }
 
@@ -71,7 +75,8 @@ impl Searches {
         state: StateReader,
         order: SearchOrder,
     ) -> Option<mpsc::Receiver<Bytes>> {
-        let permit = Arc::clone(&self.0).try_acquire_owned().ok()?;
+        let share = self.by_user.take_one(order.user, limits::USER_SEARCHES)?;
+        let permit = Arc::clone(&self.all).try_acquire_owned().ok()?;
         let (out, frames) = mpsc::channel(FRAMES);
         let end = out.clone().try_reserve_owned().ok()?;
         let runtime = Handle::current();
@@ -84,7 +89,7 @@ impl Searches {
                 let last = if knows_accounts { last } else { client::with_older_refusals(last) };
                 drop(end.send(client::encode_server(&last)));
             }
-            drop(permit);
+            drop((share, permit));
         };
         match thread::Builder::new().name("search".to_owned()).spawn(run) {
             Ok(_) => Some(frames),
@@ -98,7 +103,7 @@ impl Searches {
     /// Resolves when no search runs. Searches end soon after their sessions.
     pub(crate) async fn ended(&self) {
         let all = u32::try_from(limits::SEARCHES).unwrap_or(u32::MAX);
-        drop(self.0.acquire_many(all).await);
+        drop(self.all.acquire_many(all).await);
     }
 }
 

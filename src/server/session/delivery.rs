@@ -232,6 +232,12 @@ impl Delivery {
         Some(info(state, room))
     }
 
+    /// The direct conversation with a user, if it was listed already.
+    pub(super) fn listed_with(&self, state: &State, user: UserId) -> Option<ConversationInfo> {
+        let id = state.direct(self.user, user).filter(|id| self.positions.contains_key(id))?;
+        Some(info(state, state.conversation(id)?))
+    }
+
     /// Handles new messages. Returns the push if it directly follows the last one.
     pub(super) fn on_posted(&mut self, posted: Posted) -> Option<Bytes> {
         // If the conversation is not listed yet, the listing will find these messages in the state.

@@ -318,6 +318,14 @@ impl Session {
         }
     }
 
+    /// Describes the conversation with a user again, so that the client has their present name.
+    pub(super) fn on_renamed(&mut self, user: UserId) {
+        let Some(delivery) = self.phase.delivery() else { return };
+        if let Some(info) = self.setup.state.read(|r| delivery.listed_with(&r.state, user)) {
+            self.send(ServerMsg::Conversations(vec![info]));
+        }
+    }
+
     pub(super) fn on_expected(&mut self, next: u64, index: u64, now: Instant) {
         let Phase::Live(live) = &mut self.phase else { return };
         let device = live.account.device;

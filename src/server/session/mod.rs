@@ -374,6 +374,7 @@ impl Session {
             }
             Event::Expected { next, .. } => self.on_expected(next, index, now),
             Event::Opened { conversation } => self.on_opened(conversation),
+            Event::Renamed { user } => self.on_renamed(user),
             Event::Marked { conversation, user, delivered, read } => {
                 if let Some(delivery) = self.phase.delivery() {
                     delivery.on_marked(conversation, user, delivered, read);
@@ -543,6 +544,12 @@ impl Session {
     /// Ends the session, because a newer connection of the device has replaced it.
     pub(crate) fn on_replaced(&mut self) {
         let text = "this device has connected again".to_owned();
+        self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
+    }
+
+    /// Ends the session, because its user has too many on this server.
+    pub(crate) fn on_too_many(&mut self) {
+        let text = format!("this account has {} connections here already", limits::USER_SESSIONS);
         self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
     }
 

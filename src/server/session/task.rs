@@ -17,6 +17,7 @@ use crate::server::hub::SessionEvents;
 use crate::server::login_limits::{Eviction, LoginPermit};
 use crate::server::presence::Receiver;
 use crate::server::search::SearchOrder;
+use crate::server::shares::Share;
 use crate::store::disk::DiskRoom;
 use crate::tls::Stream;
 use crate::wire::client;
@@ -352,12 +353,19 @@ impl SessionTask {
         {
             return Some(self.ctx.disk_full.answer(device, Instant::now()));
         }
-        let full = self.ctx.held.load(Ordering::Relaxed) > limits::HELD_BYTES;
+        // A user can have more than their share only if all users together have.
+        let all = self.ctx.held.load(Ordering::Relaxed);
+        let is_over = |own: &Share| own.of_user() > limits::USER_HELD_BYTES;
+        let full = all > limits::HELD_BYTES
+            || (all > limits::USER_HELD_BYTES && self.driver.held.as_ref().is_some_and(is_over));
         full.then_some(ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS })
     }
 
     fn account_for_held(&mut self) {
         let held = self.session.held_bytes();
+        if let Some(own) = self.driver.held.as_mut().filter(|_| held != self.held) {
+            own.set(held);
+        }
         if held > self.held {
             self.ctx.held.fetch_add(held - self.held, Ordering::Relaxed);
         } else {

@@ -34,6 +34,8 @@ pub(super) fn room(room: &Room) -> Document {
         "all_mentions": ints(&room.all_mentions),
         "version": int(room.version),
         "created_by": hex(&room.created_by.0),
+        "creator": room.creator.map(|user| user.to_string()),
+        "former_names": room.former_names.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "shared": ints(&room.shared),
         "original": original,
     }
@@ -45,11 +47,15 @@ pub(super) fn room(room: &Room) -> Document {
 /// `Corrupt` if a field is missing or invalid.
 pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
     let name = |name: &str| RoomName::exact(name.strip_prefix('#')?).ok();
+    let former = if read.has("former_names") { read.list("former_names")? } else { &[] };
+    let former: Option<Vec<_>> = former.iter().map(|one| name(one.as_str()?)).collect();
     let last_at_ms = read.has("last_at").then(|| read.date("last_at")).transpose()?;
     Ok(Room {
         id: read.id("_id", ConversationId::parse)?,
         name: read.has("name").then(|| read.id("name", name)).transpose()?,
         created_by: ChangeId(read.hex("created_by")?),
+        creator: read.has("creator").then(|| read.id("creator", UserId::parse)).transpose()?,
+        former_names: former.ok_or_else(|| read.bad("former_names"))?,
         topic: read.text("topic")?.to_owned(),
         private: read.flag("private")?,
         moderated: read.flag("moderated")?,
@@ -108,6 +114,8 @@ pub(super) fn member(member: &RoomMember, names: &Directory) -> Document {
         "role": role_word(member.role),
         "notify": notify_word(member.notify),
         "voiced": member.voiced,
+        "added_by": int(member.added_by),
+        "unconfirmed": member.is_unconfirmed,
         "since": int(member.since),
         "visible_from": int(member.visible_from),
         "delivered": int(member.delivered),
@@ -136,6 +144,8 @@ pub(super) fn read_member(read: &FieldReader<'_>) -> Result<RoomMember, StoreErr
         role: read.id("role", role_of_word)?,
         notify: read.id("notify", notify_of_word)?,
         voiced: flag(read.document, "voiced"),
+        added_by: if read.has("added_by") { read.number("added_by")? } else { 0 },
+        is_unconfirmed: flag(read.document, "unconfirmed"),
         since: read.number("since")?,
         visible_from: read.number("visible_from")?,
         delivered: read.number("delivered")?,

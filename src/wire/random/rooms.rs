@@ -63,6 +63,8 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         id: conversation(rng),
         name: some(rng, |_| RoomName::exact("4th-floor.b_2").unwrap()),
         created_by: ChangeId(rng.random()),
+        creator: some(rng, user),
+        former_names: list(rng, 0, |_| RoomName::exact("hr").unwrap()),
         topic: text(rng),
         private: rng.random(),
         moderated: rng.random(),
@@ -91,6 +93,8 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
 pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
     RoomMember {
         voiced: rng.random(),
+        added_by: rng.random(),
+        is_unconfirmed: rng.random(),
         room: conversation(rng),
         user: user(rng),
         role: role(rng),

@@ -56,6 +56,8 @@ impl From<&Room> for pb::RoomRow {
             id: r.id.0,
             name: r.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
             created_by: bytes(&r.created_by.0),
+            creator: r.creator.as_ref().map(Into::into),
+            former_names: r.former_names.iter().map(|name| name.as_str().to_owned()).collect(),
             topic: r.topic.clone(),
             private: r.private,
             moderated: r.moderated,
@@ -92,6 +94,8 @@ impl TryFrom<pb::RoomRow> for Room {
             id: ConversationId(r.id),
             name: if r.name.is_empty() { None } else { Some(name(&r.name)?) },
             created_by: change(&r.created_by)?,
+            creator: r.creator.map(UserId::try_from).transpose()?,
+            former_names: r.former_names.iter().map(|one| name(one)).collect::<Result<_, _>>()?,
             topic: r.topic,
             private: r.private,
             moderated: r.moderated,
@@ -132,6 +136,8 @@ impl From<&RoomMember> for pb::RoomMemberRow {
             notes_read: m.notes_read,
             voiced: m.voiced,
             mentions: m.mentions.to_vec(),
+            added_by: m.added_by,
+            unconfirmed: m.is_unconfirmed,
             changes: bytes_or_empty(&m.changes.map(|change| change.0).concat()),
         }
     }
@@ -155,6 +161,8 @@ impl TryFrom<pb::RoomMemberRow> for RoomMember {
             notes_read: m.notes_read,
             voiced: m.voiced,
             mentions: m.mentions.into(),
+            added_by: m.added_by,
+            is_unconfirmed: m.unconfirmed,
             changes: [change(latest)?, change(before)?],
         })
     }

@@ -97,6 +97,22 @@ fn messages_are_the_same_in_irc_and_in_rustchat() {
     assert_eq!(history(&mut bob, "LATEST alice * 9").0, [""; 0]);
 }
 
+#[test]
+fn neither_a_mode_nor_an_old_name_opens_a_private_room() {
+    let (cluster, _) = start(1);
+    let [mut bob, mut eve] =
+        ["bob", "eve"].map(|nick| Irc::register(address(&cluster, 1), nick, ""));
+    bob.ask("JOIN #hr", " 366 ");
+    bob.ask("MODE #hr +i-s", " 472 bob s ");
+    bob.ask("MODE #hr -s", " 472 bob s ");
+    bob.ask("MODE #hr", " 324 bob #hr +int");
+    let refused = eve.ask("JOIN #hr", " 473 ");
+    cluster.done(&["rooms", "set", "hr", "--name", "people"]);
+    bob.ask("JOIN #hr", " 470 bob #hr #people ");
+    assert_eq!(eve.ask("JOIN #hr", " 473 "), refused);
+    assert!(!cluster.done(&["rooms", "list"]).contains("#hr"));
+}
+
 /// The texts of a page of history, and its lines.
 fn history(irc: &mut Irc, request: &str) -> (Vec<String>, Vec<String>) {
     irc.ask(&format!("CHATHISTORY {request}"), " chathistory ");

@@ -4,11 +4,13 @@ use super::Permits;
 use crate::chat::command::Command;
 use crate::chat::event::Outcome;
 use crate::chat::ids::{DeviceId, UserId};
+use crate::limits;
 use crate::raft::SubmitError;
 use crate::server::context::{ServerContext, lock};
 use crate::server::hub::Mailbox;
 use crate::server::presence::VisibleSession;
 use crate::server::session::{Output, QueryResult, Session, queries};
+use crate::server::shares::Share;
 use crate::store::disk::DiskRoom;
 use crate::wire::log;
 use crate::wire::message::ServerMsg;
@@ -29,6 +31,10 @@ pub(crate) struct Driver {
     pub permits: Permits,
     /// Set at the login.
     pub device: Option<DeviceId>,
+    /// The bytes of this session's messages that wait to be committed. Set at the login.
+    pub held: Option<Share>,
+    /// Counts the session against its user's limit.
+    place: Option<Share>,
     /// Shows the user as online.
     visible: Option<VisibleSession>,
 }
@@ -41,7 +47,18 @@ impl Driver {
         permits: Permits,
     ) -> Self {
         let (mailbox, queries) = (ctx.hub.attach(), FuturesUnordered::new());
-        Self { ctx, peer, via, mailbox, queries, permits, device: None, visible: None }
+        Self {
+            ctx,
+            peer,
+            via,
+            mailbox,
+            queries,
+            permits,
+            device: None,
+            held: None,
+            place: None,
+            visible: None,
+        }
     }
 
     /// Executes the session's outputs. Returns those that concern its connection.
@@ -59,7 +76,7 @@ impl Driver {
             for output in outputs {
                 match output {
                     Output::Submit(command) => busy = self.submit(session, &command, busy),
-                    other => rest.extend(self.execute_one(other)),
+                    other => rest.extend(self.execute_one(session, other)),
                 }
             }
         }
@@ -72,7 +89,7 @@ impl Driver {
         rest
     }
 
-    fn execute_one(&mut self, output: Output) -> Option<Output> {
+    fn execute_one(&mut self, session: &mut Session, output: Output) -> Option<Output> {
         match output {
             Output::Send(ref message) => {
                 self.count(message);
@@ -89,6 +106,11 @@ impl Driver {
             Output::FinishLogin { user, device, epoch } => {
                 self.mailbox.finish_login(user, device, epoch);
                 self.device = Some(device);
+                self.held = Some(self.ctx.held_by_user.open(user));
+                self.place = self.ctx.sessions_by_user.take_one(user, limits::USER_SESSIONS);
+                if self.place.is_none() {
+                    session.on_too_many();
+                }
                 drop(self.permits.before_login.take());
                 return Some(output);
             }

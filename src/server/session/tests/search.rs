@@ -297,13 +297,15 @@ fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
     let server = server(vec![Command::Send(send)]);
     RUNTIME.block_on(async {
         let searches = Searches::default();
-        let start = || {
+        let start = |number| {
             let (history, state) = (server.history.clone(), server.state.clone());
-            searches.start(history, state, everything(user(2)))
+            searches.start(history, state, everything(user(number)))
         };
         // The results exceed what is buffered for a client that does not read.
-        let mut running: Vec<_> = (0..limits::SEARCHES).map(|_| start().unwrap()).collect();
-        assert!(start().is_none());
+        let mut running: Vec<_> = (0..limits::USER_SEARCHES).map(|_| start(2).unwrap()).collect();
+        assert!(start(2).is_none(), "the others are for other users");
+        running.extend((limits::USER_SEARCHES..limits::SEARCHES).map(|_| start(1).unwrap()));
+        assert!(start(1).is_none());
         let mut frames = running.pop().unwrap();
         let (mut found, mut end) = (0, None);
         while let Some(frame) = frames.recv().await {
