@@ -5,6 +5,7 @@ use super::chat::print_line as warn;
 use super::lines::{Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::{send, talk};
+use crate::chat::command::Target;
 use crate::chat::ids::MessageId;
 use crate::chat::message::Body;
 use crate::client::{Client, ClientError, LocalId, Recipient, WaitingState};
@@ -77,10 +78,12 @@ struct Input {
 /// Sends standard input until it ends and all messages have an outcome. Exits with 65 if a line was
 /// invalid, and with 5 if it was refused.
 pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -> Outcome {
-    let default = match &to {
-        Some(name) => Some(send::recipient(&client, name).await?.into()),
-        None => None,
-    };
+    if let Some(name) = &to
+        && let room @ Target::Conversation(_) = send::recipient(&client, name).await?
+    {
+        client.follow_room(name, room);
+    }
+    let default = to.map(Recipient::Named);
     let mut changes = client.changes();
     let (object, in_flight) = (String::new(), BTreeMap::new());
     let mut input = Input { client, default, json, object, line: 0, in_flight, failed: None };

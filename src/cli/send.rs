@@ -18,7 +18,7 @@ use crate::report::message_object::{MessageObject, text_of};
 use crate::ui::chat::emoji;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::io::AsyncRead;
 use tokio::time::timeout;
 
@@ -27,6 +27,9 @@ use tokio::time::timeout;
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long to wait for earlier messages to the same recipient, which go first.
 const EARLIER_SENDS_TIMEOUT: Duration = Duration::from_secs(10);
+/// The name may pass to another user or room while the input lasts, so later lines look it up
+/// again. Not more often than this, which would slow down a long input.
+const LOOKUP_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Sends standard input to the user or room named by `--send`. Joins the room if necessary.
 ///
@@ -235,13 +238,23 @@ impl Sending {
     async fn run(&mut self, input: impl AsyncRead + Unpin) -> Outcome {
         let client = self.talk.client.clone();
         let to = self.to.clone();
-        let target = self.while_listening(recipient(&client, &to)).await??;
+        let mut target = self.while_listening(recipient(&client, &to)).await??;
+        let mut looked_up = Instant::now();
         self.while_listening(earlier_first(&client, &to, target)).await?;
         let mut lines = Lines::new(input, self.args.whole);
         self.reading = true;
         loop {
             let Batch { pieces, lines, last } = self.while_listening(lines.next()).await??;
             let bodies = bodies(&self.args, &pieces)?;
+            if let Some(piece) = pieces.first().filter(|_| looked_up.elapsed() >= LOOKUP_INTERVAL) {
+                match self.while_listening(client.present_owner(&to, target)).await? {
+                    Ok(owner) => (target, looked_up) = (owner, Instant::now()),
+                    Err(refusal) => {
+                        self.refused = self.refused.or(Some((piece.line, refusal)));
+                        break;
+                    }
+                }
+            }
             let mut first = 0;
             if !bodies.is_empty() {
                 let count = bodies.len() as u64;

@@ -135,7 +135,7 @@ async fn enter(client: Client, name: Option<String>) -> Failure {
 struct Selection {
     /// `None` for all.
     name: Option<String>,
-    /// The conversation with that name. A room may get another name later.
+    /// The conversation with that name. After a rename it stays selected until another one has the name.
     id: Option<ConversationId>,
     /// The user has left this room, or was removed from it.
     left: Option<String>,
@@ -149,10 +149,10 @@ impl Selection {
     /// Updates the selection from a conversation that the server reports.
     fn learn(&mut self, talk: &ScriptClient, info: &ConversationInfo) {
         let Some(name) = &self.name else { return };
-        if self.id.is_none() && talk.is_named(info, name) {
+        let is_gone = info.room.as_ref().is_some_and(|room| room.role < RoomRole::Invited);
+        if talk.is_named(info, name) && (self.id.is_none() || !is_gone) {
             self.id = Some(info.id);
         }
-        let is_gone = info.room.as_ref().is_some_and(|room| room.role < RoomRole::Invited);
         if self.id == Some(info.id) && is_gone {
             self.left = talk.room(info.id);
         }

@@ -2,7 +2,7 @@
 //! outbox.
 
 use super::outbox::Outbox;
-use super::unsent::{RoomOutcome, Unsent};
+use super::unsent::{Lookup, RoomOutcome, Unsent};
 use super::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use super::{ClientError, Outgoing};
 use crate::chat::command::Target;
@@ -10,7 +10,6 @@ use crate::chat::ids::DeviceId;
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
 use crate::limits;
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -102,6 +101,12 @@ impl SendQueue {
         self.outbox.done()
     }
 
+    /// Whether a server accepts messages now.
+    #[must_use]
+    pub(super) const fn is_open(&self) -> bool {
+        self.is_open
+    }
+
     /// True while there are messages that no server has.
     #[must_use]
     pub(super) fn holds(&self) -> bool {
@@ -129,7 +134,10 @@ impl SendQueue {
         }
         let now = self.is_open && !self.holds() && self.outbox.has_room();
         let now = now && self.may_append(&bodies);
-        let target = self.unsent.target(to).filter(|_| now);
+        let target = match to {
+            Recipient::Known(target) if now => Some(*target),
+            _ => None,
+        };
         let first = target.map(|_| self.outbox.last() + 1);
         let ids = self.unsent.write(to, bodies.clone(), written_ms, first).map_err(not_written)?;
         if let (Some(target), Some(first)) = (target, first)
@@ -364,13 +372,24 @@ impl SendQueue {
 
     /// Names to look up now.
     #[must_use]
-    pub(super) fn unknown_names(&self) -> BTreeSet<String> {
-        if self.is_open && self.holds() { self.unsent.unknown_names() } else { BTreeSet::new() }
+    pub(super) fn lookups(&self) -> Vec<Lookup> {
+        if self.is_open && self.holds() { self.unsent.lookups() } else { Vec::new() }
+    }
+
+    /// See [`Unsent::forget`].
+    pub(super) fn forget(&mut self, name: &str) {
+        self.unsent.forget(name);
+        self.changed();
+    }
+
+    /// See [`Unsent::follow`].
+    pub(super) fn follow(&mut self, name: &str, room: Target) {
+        self.unsent.follow(name, room);
     }
 
     /// Records the result of a name lookup.
-    pub(super) fn named(&mut self, name: &str, result: Result<Target, Refusal>) {
-        self.unsent.named(name, result);
+    pub(super) fn named(&mut self, lookup: &Lookup, result: Result<Target, Refusal>) {
+        self.unsent.named(lookup, result);
         self.changed();
     }
 }

@@ -34,6 +34,17 @@ pub(super) enum RoomOutcome {
     Refused(Refusal),
 }
 
+/// The lookup of a name. Names pass to other users and rooms, so its result is valid only for the
+/// messages that were written before it began.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Lookup {
+    pub name: String,
+    /// Who had the name at the last lookup.
+    pub previous: Option<Target>,
+    /// ID of the last message that was written before.
+    upto: u64,
+}
+
 /// The written messages of a device.
 #[derive(Debug, Default)]
 pub(super) struct Unsent {
@@ -50,8 +61,10 @@ pub(super) struct Unsent {
     last: u64,
     /// IDs of the messages by send number.
     numbers: BTreeMap<u64, u64>,
-    /// Results of name lookups.
-    known: BTreeMap<String, Target>,
+    /// The last result for each name, and [`Lookup::upto`].
+    known: BTreeMap<String, (Target, u64)>,
+    /// A room that gets the messages to this name while no other room has it.
+    followed: Option<(String, Target)>,
     /// Names that cannot be looked up now. Messages to other recipients overtake theirs.
     away: BTreeSet<String>,
     /// The file is out of date and must be rewritten.
@@ -216,12 +229,14 @@ impl Unsent {
         self.messages.get(&id.0)
     }
 
-    /// Where a message goes; `None` if its name was not looked up yet.
-    #[must_use]
-    pub(super) fn target(&self, to: &Recipient) -> Option<Target> {
-        match to {
+    /// Where a message goes; `None` if its name was not looked up since it was written.
+    fn target(&self, message: &WaitingMessage) -> Option<Target> {
+        match &message.to {
             Recipient::Known(target) => Some(*target),
-            Recipient::Named(name) => self.known.get(name).copied(),
+            Recipient::Named(name) => {
+                let (target, upto) = *self.known.get(name)?;
+                (message.id.0 <= upto).then_some(target)
+            }
         }
     }
 
@@ -258,10 +273,10 @@ impl Unsent {
         let held = self.held.iter().filter_map(|id| self.messages.get(id));
         let passable = |m: &&WaitingMessage| match &m.to {
             Recipient::Known(_) => true,
-            Recipient::Named(name) => self.known.contains_key(name) || !self.away.contains(name),
+            Recipient::Named(name) => self.target(m).is_some() || !self.away.contains(name),
         };
         held.filter(passable)
-            .map_while(|m| Some((m.id.0, self.target(&m.to)?, m.body.clone())))
+            .map_while(|m| Some((m.id.0, self.target(m)?, m.body.clone())))
             .take(room)
             .collect()
     }
@@ -289,31 +304,59 @@ impl Unsent {
         }
     }
 
-    /// Names to look up for the messages that are held.
-    #[must_use]
-    pub(super) fn unknown_names(&self) -> BTreeSet<String> {
+    /// The held messages that wait for a lookup, each with its name.
+    fn unresolved(&self) -> impl Iterator<Item = (u64, &String)> {
         let held = self.held.iter().filter_map(|id| self.messages.get(id));
-        let unknown = |m: &WaitingMessage| match &m.to {
-            Recipient::Named(name) if !self.known.contains_key(name) => Some(name.clone()),
+        held.filter_map(|m| match &m.to {
+            Recipient::Named(name) if self.target(m).is_none() => Some((m.id.0, name)),
             _ => None,
+        })
+    }
+
+    /// The lookups that the held messages wait for.
+    #[must_use]
+    pub(super) fn lookups(&self) -> Vec<Lookup> {
+        let names: BTreeSet<&String> = self.unresolved().map(|(_, name)| name).collect();
+        let lookup = |name: &String| {
+            let previous = self.known.get(name).map(|(target, _)| *target);
+            Lookup { name: name.clone(), previous, upto: self.last }
         };
-        held.filter_map(unknown).collect()
+        names.into_iter().map(lookup).collect()
+    }
+
+    /// Forgets the last lookup of a name.
+    pub(super) fn forget(&mut self, name: &str) {
+        self.known.remove(name);
+    }
+
+    /// Lets messages to this name follow the room if it is renamed, until another room has the name.
+    pub(super) fn follow(&mut self, name: &str, room: Target) {
+        self.known.entry(name.to_owned()).or_insert((room, 0));
+        self.followed = Some((name.to_owned(), room));
     }
 
     /// Records the result of a name lookup.
-    pub(super) fn named(&mut self, name: &str, result: Result<Target, Refusal>) {
+    pub(super) fn named(&mut self, lookup: &Lookup, result: Result<Target, Refusal>) {
+        let Lookup { name, upto, .. } = lookup;
         self.away.remove(name);
+        let result = match (result, self.followed.as_mut().filter(|(own, _)| own == name)) {
+            (Err(Refusal::NoSuchConversation), Some((_, room))) => Ok(*room),
+            (Ok(target), Some((_, room))) => {
+                *room = target;
+                Ok(target)
+            }
+            (result, _) => result,
+        };
         match result {
             Ok(target) => {
-                self.known.insert(name.to_owned(), target);
+                self.known.insert(name.clone(), (target, *upto));
             }
             Err(Refusal::Unreachable) => {
-                self.away.insert(name.to_owned());
+                self.away.insert(name.clone());
             }
             Err(refusal) => {
-                let to = Recipient::Named(name.to_owned());
-                let is_held = |id: &&u64| self.messages.get(id).is_some_and(|m| m.to == to);
-                let ids: Vec<u64> = self.held.iter().filter(is_held).copied().collect();
+                let asked = self.unresolved().filter(|(id, to)| id <= upto && *to == name);
+                let ids: Vec<u64> = asked.map(|(id, _)| id).collect();
                 self.change(&ids, WaitingState::Failed(refusal));
             }
         }
@@ -437,6 +480,10 @@ impl Unsent {
         }
         self.append(true, |out| put_state(out, id.0, WaitingState::Held))?;
         self.set(id.0, WaitingState::Held);
+        if let Some(Recipient::Named(name)) = self.messages.get(&id.0).map(|m| &m.to) {
+            // Somebody else may have the name by now.
+            self.known.remove(name);
+        }
         Ok(true)
     }
 
@@ -448,6 +495,7 @@ impl Unsent {
     /// The file cannot be written.
     pub(super) fn renumber(&mut self, done: u64, last: u64, now_done: u64) -> io::Result<()> {
         self.known.clear();
+        self.followed = None;
         self.away.clear();
         self.reconcile(done, last, true);
         for id in self.accepted.clone().into_keys() {

@@ -1,16 +1,53 @@
 //! Looks up the names of recipients once a server answers, so that their messages can be sent.
 
-use super::QuestionSender;
+use super::{Client, QuestionSender};
+use crate::chat::command::Target;
 use crate::chat::refusal::Refusal;
 use crate::client::ClientError;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use std::collections::BTreeMap;
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Delay before a retry if another cluster does not answer or the disk is full.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// How long [`Client::present_owner`] waits for a server that seems to be connected.
+const OWNER_TIME: Duration = Duration::from_secs(2);
+
+impl Client {
+    /// Who has a name now that `previous` had. That is still `previous` if no server says, and for
+    /// a renamed room whose name no other room has taken.
+    pub(crate) async fn present_owner(
+        &self,
+        name: &str,
+        previous: Target,
+    ) -> Result<Target, Refusal> {
+        if !self.shared.outbox().is_open() {
+            return Ok(previous);
+        }
+        match timeout(OWNER_TIME, self.questions.recipient(name, Some(previous))).await {
+            Ok(Ok(target)) => Ok(target),
+            Ok(Err(ClientError::Refused(refusal)))
+                if !is_temporary(refusal)
+                    && !matches!(refusal, Refusal::NoSuchConversation | Refusal::Unreachable) =>
+            {
+                Err(refusal)
+            }
+            _ => Ok(previous),
+        }
+    }
+
+    /// Lets messages to this name follow the room if it is renamed, until another room has the name.
+    pub(crate) fn follow_room(&self, name: &str, room: Target) {
+        self.shared.outbox().follow(name, room);
+    }
+}
+
+const fn is_temporary(refusal: Refusal) -> bool {
+    matches!(refusal, Refusal::Overloaded | Refusal::Protocol | Refusal::NotUpgraded)
+}
 
 /// Runs until the client ends.
 pub(super) async fn run(questions: QuestionSender) {
@@ -20,20 +57,20 @@ pub(super) async fn run(questions: QuestionSender) {
     // When each name may be looked up next; `None` while a lookup runs.
     let mut due: BTreeMap<String, Option<Instant>> = BTreeMap::new();
     loop {
-        let (names, is_due) = {
+        let (lookups, is_due) = {
             let outbox = shared.outbox();
-            (outbox.unknown_names(), outbox.is_due())
+            (outbox.lookups(), outbox.is_due())
         };
         let now = Instant::now();
-        due.retain(|name, at| at.is_none() || names.contains(name));
-        for name in names {
-            let at = due.entry(name.clone()).or_insert(Some(now));
+        due.retain(|name, at| at.is_none() || lookups.iter().any(|one| one.name == *name));
+        for lookup in lookups {
+            let at = due.entry(lookup.name.clone()).or_insert(Some(now));
             if at.is_some_and(|at| at <= now) {
                 *at = None;
                 let questions = questions.clone();
                 asking.push(async move {
-                    let found = questions.recipient(&name).await;
-                    (name, found)
+                    let found = questions.recipient(&lookup.name, lookup.previous).await;
+                    (lookup, found)
                 });
             }
         }
@@ -45,19 +82,18 @@ pub(super) async fn run(questions: QuestionSender) {
         tokio::select! {
             () = shared.ended.cancelled() => return,
             changed = changes.changed() => if changed.is_err() { return },
-            Some((name, found)) = asking.next() => {
+            Some((lookup, found)) = asking.next() => {
                 let result = match found {
                     Ok(target) => Some(Ok(target)),
-                    Err(ClientError::Refused(refusal)) => Some(Err(refusal)),
+                    Err(ClientError::Refused(why)) if !is_temporary(why) => Some(Err(why)),
                     Err(_) => None,
                 };
-                due.insert(name.clone(), Some(Instant::now() + RETRY_DELAY));
-                match result {
-                    Some(Err(Refusal::Overloaded | Refusal::Protocol | Refusal::NotUpgraded)) | None => {}
-                    Some(result) => {
-                        shared.outbox().named(&name, result);
-                        shared.moved.notify_waiters();
-                    }
+                // After a success, later messages to the name need a lookup of their own at once.
+                let delay = if matches!(result, Some(Ok(_))) { Duration::ZERO } else { RETRY_DELAY };
+                due.insert(lookup.name.clone(), Some(Instant::now() + delay));
+                if let Some(result) = result {
+                    shared.outbox().named(&lookup, result);
+                    shared.moved.notify_waiters();
                 }
             }
             () = until(next) => {}

@@ -11,20 +11,28 @@ use crate::client::{ClientError, ConversationInfo, Member};
 
 impl QuestionSender {
     /// Finds the recipient of a message by name: `bob`, `bob@east` or `#room`. Joins the room if
-    /// the user is not in it yet.
-    pub(super) async fn recipient(&self, name: &str) -> Result<Target, ClientError> {
+    /// the user is not in it yet, unless it is the `previous` recipient: then they were removed.
+    pub(super) async fn recipient(
+        &self,
+        name: &str,
+        previous: Option<Target>,
+    ) -> Result<Target, ClientError> {
         if name.starts_with('#') {
-            return Ok(Target::Conversation(self.join_room(name).await?));
+            return Ok(Target::Conversation(self.join_room(name, previous).await?));
         }
         Ok(Target::User(self.lookup(name).await?.user))
     }
 
-    async fn join_room(&self, name: &str) -> Result<ConversationId, ClientError> {
+    async fn join_room(
+        &self,
+        name: &str,
+        except: Option<Target>,
+    ) -> Result<ConversationId, ClientError> {
         let invalid = |_| ClientError::Refused(Refusal::RoomNameInvalid);
         let name = RoomName::fold(name).map_err(invalid)?;
         let room = self.room_named(&name).await?;
         let role = room.room.map_or(RoomRole::None, |room| room.role);
-        if !role.is_present() {
+        if !role.is_present() && except != Some(Target::Conversation(room.id)) {
             let (user, role) = (UserId::default(), RoomRole::Member);
             self.change_room(room.id, RoomAction::SetRole { user, role }).await?;
         }
@@ -123,7 +131,11 @@ impl Client {
     /// There is no such room, it is private and the user was not invited, no answer in time, or the
     /// client has ended.
     pub async fn join_room(&self, name: &str) -> Result<ConversationId, ClientError> {
-        self.questions.join_room(name).await
+        if let Ok(name) = RoomName::fold(name) {
+            // Messages to a room that the user has left must not overtake this join.
+            self.shared.outbox().forget(&name.to_string());
+        }
+        self.questions.join_room(name, None).await
     }
 
     /// Changes a room's settings or somebody's role. In [`RoomAction::SetRole`], the default

@@ -3,7 +3,7 @@
 
 use super::for_seeds;
 use crate::chat::command::Target;
-use crate::chat::ids::{ClusterId, DeviceId, MessageId, UserId};
+use crate::chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
 use crate::client::outbox::Outbox;
@@ -121,10 +121,21 @@ impl Case {
     }
 
     fn look_up(&mut self) {
-        for name in self.queue.unknown_names() {
-            let number = name.trim_start_matches("user").parse().unwrap();
-            self.queue.named(&name, Ok(user(number)));
+        for lookup in self.queue.lookups() {
+            let number = lookup.name.trim_start_matches("user").parse().unwrap();
+            self.queue.named(&lookup, Ok(user(number)));
         }
+    }
+
+    /// Answers the lookup of this name.
+    fn answer(&mut self, name: &str, result: Result<Target, Refusal>) {
+        let lookup = self.queue.lookups().into_iter().find(|lookup| lookup.name == name);
+        self.queue.named(&lookup.unwrap(), result);
+    }
+
+    /// The targets of the messages that get their numbers now.
+    fn targets(&mut self) -> Vec<Target> {
+        self.queue.take(true).iter().map(|message| message.to).collect()
     }
 
     fn connect(&mut self) {
@@ -271,10 +282,10 @@ fn a_name_that_does_not_exist_fails_its_message_and_keeps_the_text() {
     };
     let lost = write(&mut case, "nobody", "do not lose me");
     let later = write(&mut case, "user2", "I follow");
-    assert_eq!(case.queue.unknown_names().len(), 2);
-    case.queue.named("user2", Ok(user(2)));
+    assert_eq!(case.queue.lookups().len(), 2);
+    case.answer("user2", Ok(user(2)));
     assert_eq!(case.queue.take(true), [], "not before the first one's name was looked up");
-    case.queue.named("nobody", Err(Refusal::NoSuchUser));
+    case.answer("nobody", Err(Refusal::NoSuchUser));
     let sent = case.queue.take(true);
     assert_eq!(sent.len(), 1);
     assert_eq!(case.queue.by_number(sent[0].number), later);
@@ -295,11 +306,51 @@ fn a_cluster_that_does_not_answer_for_its_names_holds_up_nobody_else() {
     let first = case.queue.write(&"eve@east".into(), vec![Body::text("far")], 1).unwrap()[0];
     case.queue.write(&user(2).into(), vec![Body::text("near")], 2).unwrap();
     assert_eq!(case.queue.take(true), []);
-    case.queue.named("eve@east", Err(Refusal::Unreachable));
+    case.answer("eve@east", Err(Refusal::Unreachable));
     assert_eq!(case.queue.take(true).len(), 1);
-    case.queue.named("eve@east", Ok(user(9)));
+    case.answer("eve@east", Ok(user(9)));
     let sent = case.queue.take(true);
     assert_eq!((sent.len(), case.queue.by_number(sent[0].number)), (1, first));
+}
+
+#[test]
+fn a_lookup_counts_only_for_the_messages_written_before_it() {
+    let mut case = Case::new(1);
+    case.connect();
+    let write = |case: &mut Case| {
+        case.queue.write(&"oncall".into(), vec![Body::text("wake up")], 1).unwrap()[0]
+    };
+    write(&mut case);
+    let early = case.queue.lookups().remove(0);
+    write(&mut case);
+    case.queue.named(&early, Ok(user(1)));
+    assert_eq!(case.targets(), [user(1)]);
+    case.answer("oncall", Ok(user(2)));
+    assert_eq!(case.targets(), [user(2)]);
+    let third = write(&mut case);
+    case.answer("oncall", Err(Refusal::NoSuchUser));
+    assert_eq!(case.targets(), [], "the former owner gets nothing");
+    write(&mut case);
+    case.answer("oncall", Ok(user(3)));
+    assert_eq!(case.targets(), [user(3)]);
+    assert!(case.queue.retry(third).unwrap());
+    assert_eq!(case.targets(), [], "a retry looks the name up again");
+    case.answer("oncall", Ok(user(4)));
+    assert_eq!(case.targets(), [user(4)]);
+}
+
+#[test]
+fn a_followed_room_keeps_its_name_until_another_room_has_it() {
+    let mut case = Case::new(1);
+    case.connect();
+    let room = |number| Target::Conversation(ConversationId(number));
+    case.queue.follow("#inc", room(1));
+    let gone = Err(Refusal::NoSuchConversation);
+    for (answer, wanted) in [(gone, 1), (Ok(room(2)), 2), (gone, 2)] {
+        case.queue.write(&"#inc".into(), vec![Body::text("disk full")], 1).unwrap();
+        case.answer("#inc", answer);
+        assert_eq!(case.targets(), [room(wanted)]);
+    }
 }
 
 #[test]

@@ -3,8 +3,9 @@
 use super::{SOON, create_ops};
 use crate::harness::{Cluster, Guard, PROGRAM, Person, ends, wait_until};
 use serde_json::{Value, json};
+use std::io::Write as _;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 /// A cluster with a person and a bot in `#ops`.
 fn start(servers: u32) -> (Cluster, Person, Person) {
@@ -68,6 +69,57 @@ fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
     assert_eq!((&with("two\nlines")["reply_to"], &with("👍")["reacts"]), (&json!(id), &json!(id)));
     assert!(with("{plain")["seq"].as_u64() < with("last")["seq"].as_u64());
     ends(&bot.run(&["--tail", "--pipe"], &[]), 64);
+}
+
+#[test]
+fn running_scripts_write_to_the_present_owner_of_a_name() {
+    let (cluster, _, bot) = start(1);
+    ["oncall", "next"].iter().for_each(|name| cluster.person(name).register());
+    let run = |options: &[&str]| {
+        Guard(bot.chat(options).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap())
+    };
+    let mut scripts = [
+        (run(&["--send", "oncall"]), None),
+        (run(&["--send", "#ops"]), None),
+        (run(&["--tail", "oncall", "--pipe"]), None),
+        (run(&["--tail", "#ops", "--pipe"]), None),
+        (run(&["--tail", "--pipe", "--json"]), Some("oncall")),
+    ];
+    // Returns the present names of the recipients.
+    let mut send = |text: &str| {
+        for (script, to) in &mut scripts {
+            let line =
+                to.map_or(text.to_owned(), |to| json!({ "text": text, "to": to }).to_string());
+            writeln!(script.0.stdin.as_mut().unwrap(), "{line}").unwrap();
+        }
+        wait_until(SOON, "all lines arrive", || {
+            let all = cluster.done(&["user", "export", "helper"]);
+            let all = all.lines().flat_map(serde_json::from_str::<Value>);
+            let sent = all.filter(|line| line["text"] == text);
+            let mut to: Vec<_> = sent.map(|line| line["to"].as_str().unwrap().to_owned()).collect();
+            to.sort();
+            (to.len() == 5).then(|| to.join(" "))
+        })
+    };
+    assert_eq!(send("first"), "#ops #ops oncall oncall oncall");
+    let reading = bot.tail();
+    cluster.person("oncall").known().send("helper", &["before"]);
+    let from = |text: &str| {
+        wait_until(SOON, text, || reading.said().into_iter().find(|said| said.text == text)).from
+    };
+    assert_eq!(from("before"), "oncall");
+    cluster.done(&["user", "rename", "oncall", "former"]);
+    cluster.done(&["user", "rename", "next", "oncall"]);
+    cluster.done(&["rooms", "set", "ops", "--name", "old"]);
+    assert_eq!(send("second"), "#old #old oncall oncall oncall");
+    cluster
+        .person("former")
+        .known()
+        .with_password("the password of oncall")
+        .send("helper", &["after"]);
+    assert_eq!(from("after"), "former", "an open client learns the new name");
+    cluster.done(&["rooms", "create", "ops"]);
+    assert_eq!(send("third"), "#ops #ops oncall oncall oncall");
 }
 
 #[test]
