@@ -17,7 +17,7 @@ use super::unsent::RoomOutcome;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
 use crate::chat::event::Outcome;
 use crate::tls::{Fingerprint, KeyChanged};
-use crate::wire::client::{decode_server, encode_client};
+use crate::wire::client::{decode_server, encode_request};
 use crate::wire::connection::ConnError;
 use crate::wire::message::OutcomeRun;
 use bytes::Bytes;
@@ -331,7 +331,8 @@ impl Driver {
             match output {
                 Output::Send(message) => {
                     if let Some(conn) = self.link.conn() {
-                        conn.writer.push(&encode_client(&message));
+                        let with_changes = self.session.requests.wants_changes(&message);
+                        conn.writer.push(&encode_request(&message, with_changes));
                     }
                 }
                 Output::Event(event) => self.on_event(event),

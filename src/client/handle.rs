@@ -3,6 +3,7 @@
 
 mod begin;
 mod edits;
+mod history;
 mod irc;
 mod lookup;
 mod presence;
@@ -32,7 +33,7 @@ use super::{
 };
 use crate::chat::command::Target;
 use crate::chat::ids::{ConversationId, DeviceId};
-use crate::chat::message::{Body, Run};
+use crate::chat::message::Body;
 use crate::chat::password::prepared;
 use crate::chat::refusal::Refusal;
 use crate::limits;
@@ -396,28 +397,6 @@ impl Client {
                 self.ask(Question::ChangePassword(given)).await.map(drop)
             }
             (result, _) => result.map(drop),
-        }
-    }
-
-    /// Returns the messages `from..=to` of a conversation. `current` makes it a quorum read.
-    ///
-    /// # Errors
-    /// The user is not in that conversation, no answer in time, or the client has ended.
-    pub async fn history(
-        &self,
-        conversation: ConversationId,
-        from: u64,
-        to: u64,
-        current: bool,
-    ) -> Result<Vec<Run>, ClientError> {
-        match self.ask(Question::History { conversation, from, to, current }).await? {
-            Answer::History(runs) => {
-                if let Some(recent) = &self.shared.recent {
-                    recent.note_history(&runs);
-                }
-                Ok(runs)
-            }
-            _ => Err(ClientError::Refused(Refusal::Protocol)),
         }
     }
 

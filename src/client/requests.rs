@@ -57,6 +57,8 @@ pub enum Question {
     Message {
         conversation: ConversationId,
         message: MessageId,
+        /// Whether its changes follow it.
+        with_changes: bool,
     },
     /// Messages of a conversation; both sequence numbers are included.
     History {
@@ -65,6 +67,8 @@ pub enum Question {
         to: u64,
         /// Whether to use a quorum read.
         current: bool,
+        /// Whether the later changes of these messages follow them.
+        with_changes: bool,
     },
     /// Searches messages. Has several answers.
     Search(SearchQuery),
@@ -199,7 +203,8 @@ impl Requests {
     /// Requests messages that are missing in the inbox.
     pub(super) fn fetch(&mut self, missing: Missing) {
         let Missing { conversation, from, to } = missing;
-        let question = Question::History { conversation, from, to, current: false };
+        let question =
+            Question::History { conversation, from, to, current: false, with_changes: false };
         self.waiting.push_front((0, OpenQuestion::new(Asker::Inbox, question)));
     }
 
@@ -256,6 +261,23 @@ impl Requests {
         let all = asked.chain(std::mem::take(&mut self.waiting)).map(|(_, asked)| asked);
         let program = all.filter(|asked| matches!(asked.asker, Asker::Handle(_)));
         self.waiting = program.map(|asked| (0, asked)).collect();
+    }
+
+    /// Whether this frame also asks for later changes, for which [`ClientMsg`] has no field.
+    #[must_use]
+    pub(super) fn wants_changes(&self, frame: &ClientMsg) -> bool {
+        let (ClientMsg::Fetch(Fetch { request, .. }) | ClientMsg::FetchMessage { request, .. }) =
+            frame
+        else {
+            return false;
+        };
+        matches!(
+            self.in_flight.get(request).map(|(_, asked)| &asked.question),
+            Some(
+                Question::History { with_changes: true, .. }
+                    | Question::Message { with_changes: true, .. }
+            )
+        )
     }
 
     /// True while an answer is awaited.
@@ -399,11 +421,14 @@ impl Requests {
         }
         let more = upto < *to && upto >= *from && !runs.is_empty();
         *from = upto.saturating_add(1);
+        // Changes within the requested range come with the next pages.
+        runs.retain(|run| run.first_seq <= upto || run.first_seq > *to);
         asked.runs.append(&mut runs);
         if more {
             self.waiting.push_front((0, asked));
             return None;
         }
+        asked.runs.sort_by_key(|run| run.first_seq);
         reply(asked.asker, Ok(Answer::History(asked.runs)))
     }
 }
@@ -438,10 +463,10 @@ fn frame(request: u32, question: &Question) -> ClientMsg {
         Question::Members { room, after } => {
             ClientMsg::Members { request, room: *room, after: *after }
         }
-        Question::Message { conversation, message } => {
+        Question::Message { conversation, message, .. } => {
             ClientMsg::FetchMessage { request, conversation: *conversation, message: *message }
         }
-        Question::History { conversation, from, to, current } => ClientMsg::Fetch(Fetch {
+        Question::History { conversation, from, to, current, .. } => ClientMsg::Fetch(Fetch {
             request,
             conversation: *conversation,
             from: *from,

@@ -2,11 +2,10 @@
 //! [`Client::write`].
 
 use super::Client;
-use crate::chat::ids::{ConversationId, MessageId};
-use crate::chat::message::{Body, Run};
+use crate::chat::ids::MessageId;
+use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
 use crate::client::ClientError;
-use crate::client::requests::{Answer, Question};
 use crate::client::waiting::{LocalId, Recipient};
 use crate::limits;
 
@@ -70,22 +69,5 @@ impl Client {
             return Err(ClientError::Refused(Refusal::BodySize));
         }
         self.write(to, Body::reaction(reaction, message)).await
-    }
-
-    /// Returns one message of a conversation, such as the one that another message replies to.
-    ///
-    /// # Errors
-    /// There is no such message for this user, some servers are not upgraded yet, no answer in
-    /// time, or the client has ended.
-    pub async fn message(
-        &self,
-        conversation: ConversationId,
-        message: MessageId,
-    ) -> Result<Run, ClientError> {
-        let missing = ClientError::Refused(Refusal::NoSuchMessage);
-        match self.ask(Question::Message { conversation, message }).await? {
-            Answer::History(runs) => runs.into_iter().next().ok_or(missing),
-            _ => Err(ClientError::Refused(Refusal::Protocol)),
-        }
     }
 }

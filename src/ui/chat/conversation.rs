@@ -4,6 +4,7 @@ use super::attention::UnreadAgain;
 use super::edits::Change;
 use super::intent::Intent;
 use super::memory::SavedChat;
+use super::pages::{PageRequest, QuoteRequest};
 use super::rooms::Room;
 use super::selection::{At, Selection};
 use crate::chat::command::Target;
@@ -62,6 +63,12 @@ impl Message {
         matches!(self.content, Content::Change(_))
     }
 
+    /// Whether a server has removed its content.
+    #[must_use]
+    pub(crate) const fn is_tombstone(&self) -> bool {
+        matches!(self.content, Content::Deleted | Content::Change(Change::Nothing))
+    }
+
     /// The topic that this note has set, unless it is empty.
     #[must_use]
     pub(crate) fn topic(&self) -> Option<&str> {
@@ -84,7 +91,7 @@ impl Message {
     }
 
     /// The ID under which it is displayed: its target's for a change, else its own.
-    fn place(&self) -> MessageId {
+    pub(super) fn place(&self) -> MessageId {
         self.about.filter(|_| self.is_change()).unwrap_or(self.id)
     }
 }
@@ -216,7 +223,11 @@ pub(crate) struct Chat {
     pub read: u64,
     /// Loaded messages by sequence number. There may be gaps.
     pub messages: BTreeMap<u64, Message>,
-    /// The sequence number of each loaded message by its ID, and those of its changes.
+    /// Quoted messages and changes of messages whose own place in the timeline is not loaded.
+    pub detached: BTreeMap<u64, Message>,
+    /// For messages that came in an answer: the sequence number up to which their changes are known.
+    pub current_to: BTreeMap<u64, u64>,
+    /// The sequence number of each loaded or detached message by its ID, and those of its changes.
     pub seqs_by_id: BTreeSet<(MessageId, u64)>,
     /// Messages above `read` that do not count as unread: own ones, notes and changes.
     pub quiet: u64,
@@ -245,8 +256,8 @@ pub(crate) struct Chat {
     pub arrived_ms: u64,
     /// Retention has removed the messages up to this sequence number, as far as pages have shown.
     pub removed_upto: u64,
-    /// A page of history was requested.
-    pub fetching: bool,
+    pub fetching: Option<PageRequest>,
+    pub quote_requests: BTreeMap<MessageId, QuoteRequest>,
     /// No page is requested before this time. Unix time in milliseconds.
     pub fetch_after_ms: u64,
     /// Consecutive page requests that failed.
@@ -277,6 +288,8 @@ impl Chat {
             last_seq: 0,
             read: 0,
             messages: BTreeMap::new(),
+            detached: BTreeMap::new(),
+            current_to: BTreeMap::new(),
             seqs_by_id: BTreeSet::new(),
             quiet: 0,
             mentions: 0,
@@ -292,7 +305,8 @@ impl Chat {
             targets_upto: None,
             arrived_ms: 0,
             removed_upto: 0,
-            fetching: false,
+            fetching: None,
+            quote_requests: BTreeMap::new(),
             fetch_after_ms: 0,
             fetch_failures: 0,
             muted_until_ms: 0,
@@ -314,15 +328,15 @@ impl Chat {
         (self.quiet, self.mentions, self.removed_upto) = (0, 0, 0);
         (self.unread_again, self.notified) = (UnreadAgain::default(), (0, 0));
         self.written.clear();
-        self.messages.clear();
-        self.seqs_by_id.clear();
+        self.unload(u64::MAX);
         self.notices.clear();
         self.marker = None;
         self.scroll = Scroll::Bottom;
         self.selection = None;
         self.forget_intent();
         self.unfolded.clear();
-        self.fetching = false;
+        self.fetching = None;
+        self.targets_upto = None;
     }
 
     /// Messages from others that the user has not read.
@@ -462,9 +476,27 @@ impl Chat {
         (waits.count(), failed)
     }
 
+    /// A loaded or detached message.
+    #[must_use]
+    pub(super) fn known(&self, seq: u64) -> Option<&Message> {
+        self.messages.get(&seq).or_else(|| self.detached.get(&seq))
+    }
+
+    /// Adds a message, or replaces it with its tombstone. Returns false if it was loaded already.
     pub(super) fn put(&mut self, me: Option<UserId>, seq: u64, message: Message) -> bool {
-        if self.messages.contains_key(&seq) || seq < self.first() {
+        if let Some(known) = self.messages.get_mut(&seq) {
+            if message.is_tombstone() && !known.is_tombstone() {
+                *known = message;
+                self.recount(me);
+            }
             return false;
+        }
+        if seq < self.first() {
+            return false;
+        }
+        self.detached.remove(&seq);
+        if let (Content::Change(Change::Deletion), Some(id)) = (&message.content, message.about) {
+            self.on_deletion(id);
         }
         if Some(message.sender) == me && !message.is_quiet() {
             self.last_own = self.last_own.max(seq);
@@ -535,6 +567,9 @@ impl Chat {
     /// Drops the messages before a sequence number.
     pub(super) fn unload(&mut self, first: u64) {
         self.messages = self.messages.split_off(&first);
+        self.detached = self.detached.split_off(&first);
+        self.current_to = self.current_to.split_off(&first);
+        self.quote_requests.clear();
         self.seqs_by_id.retain(|(_, seq)| *seq >= first);
     }
 }

@@ -39,17 +39,17 @@ impl Change {
 }
 
 impl Chat {
-    /// The sequence number of a message, if it is loaded.
+    /// The sequence number of a message, if it is loaded or detached.
     #[must_use]
     pub(super) fn seq_of(&self, id: MessageId) -> Option<u64> {
         let mut seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX)).map(|(_, seq)| *seq);
-        seqs.find(|seq| self.messages.get(seq).is_some_and(|message| message.id == id))
+        seqs.find(|seq| self.known(*seq).is_some_and(|message| message.id == id))
     }
 
-    /// The loaded changes of a message, each with the message that carries it.
+    /// The known changes of a message, each with the message that carries it.
     pub(super) fn changes(&self, id: MessageId) -> impl Iterator<Item = (&Message, &Change)> {
         let seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX));
-        let messages = seqs.filter_map(move |(_, seq)| self.messages.get(seq));
+        let messages = seqs.filter_map(move |(_, seq)| self.known(*seq));
         messages.filter_map(|message| match &message.content {
             Content::Change(change) => Some((message, change)),
             _ => None,
@@ -60,7 +60,7 @@ impl Chat {
     pub(super) fn is_deleted(&self, message: &Message) -> bool {
         // In rooms, the cluster has already checked the permission to delete.
         let may_delete = |by: &Message| self.room.is_some() || by.sender == message.sender;
-        matches!(message.content, Content::Deleted | Content::Change(Change::Nothing))
+        message.is_tombstone()
             || self
                 .changes(message.id)
                 .any(|(by, change)| *change == Change::Deletion && may_delete(by))
@@ -97,17 +97,22 @@ impl Chat {
     #[must_use]
     pub(super) fn note_of<'a>(&self, message: &'a Message) -> Option<Cow<'a, Note>> {
         let Content::Note(Some(note)) = &message.content else { return None };
-        if message.topic().is_some() && self.is_deleted(message) {
-            return Some(Cow::Owned(Note::Topic(DELETED.to_owned())));
-        }
-        Some(Cow::Borrowed(note))
+        Some(match note {
+            Note::Topic(_) if self.is_deleted(message) => {
+                Cow::Owned(Note::Topic(DELETED.to_owned()))
+            }
+            Note::Renamed(_) if self.is_deleted(message) => {
+                Cow::Owned(Note::Renamed(DELETED.to_owned()))
+            }
+            _ => Cow::Borrowed(note),
+        })
     }
 
     /// All known versions of a message, if the user wrote it.
     #[must_use]
     pub(super) fn own_texts(&self, me: Option<UserId>, id: MessageId) -> Vec<String> {
         let seqs = self.seqs_by_id.range((id, 0)..=(id, u64::MAX));
-        let messages = seqs.filter_map(|(_, seq)| self.messages.get(seq));
+        let messages = seqs.filter_map(|(_, seq)| self.known(*seq));
         let own = messages.filter(|message| Some(message.sender) == me);
         let texts = own.filter_map(|message| match &message.content {
             Content::Text(text) | Content::Mention(text) | Content::Change(Change::Edit(text)) => {
@@ -168,7 +173,7 @@ impl Chat {
     /// The beginning of a message that another one answers, such as `bob: deploy is out`.
     #[must_use]
     pub(super) fn quoted(&self, (me, name): (Option<UserId>, &str), id: MessageId) -> String {
-        let message = self.seq_of(id).and_then(|seq| self.messages.get(&seq));
+        let message = self.seq_of(id).and_then(|seq| self.known(seq));
         let text = message.and_then(|m| self.text_of(m).or_else(|| self.topic_of(m)));
         let Some((message, text)) = message.zip(text) else {
             return "an earlier message".to_owned();

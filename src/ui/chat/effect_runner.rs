@@ -72,10 +72,14 @@ impl EffectRunner {
             }),
             Effect::History { chat, conversation, from, to, current } => {
                 self.ask(move |client| async move {
-                    let result = client.history(conversation, from, to, current).await;
+                    let result = client.history_with_changes(conversation, from, to, current).await;
                     Msg::Page { chat, result }
                 });
             }
+            Effect::Quote { chat, conversation, message } => self.ask(move |client| async move {
+                let result = client.message_with_changes(conversation, message).await;
+                Msg::Quote { chat, message, result }
+            }),
             effect @ (Effect::Join { .. }
             | Effect::Create { .. }
             | Effect::ChangeRoom { .. }

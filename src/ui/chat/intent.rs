@@ -174,6 +174,9 @@ pub(super) fn delete(
 ) -> Result<(), String> {
     let (chat, message) = committed(model, at)?;
     let is_moderator = chat.role().is_some_and(|role| role >= RoomRole::Moderator);
+    if message.is_note() && !is_moderator {
+        return Err("Only moderators and owners can delete a topic".to_owned());
+    }
     if Some(message.sender) != model.me && !is_moderator {
         let moderators = if chat.room.is_some() { " and moderators" } else { "" };
         return Err(format!("Only the author{moderators} can delete a message"));
@@ -234,8 +237,8 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
         IntentKind::React => send_reaction(model, key, intent.message, text, effects),
         IntentKind::Edit if long::fits(text) => {
             let chat = model.current();
-            let before = chat
-                .and_then(|chat| chat.text_of(chat.messages.get(&chat.seq_of(intent.message)?)?));
+            let before =
+                chat.and_then(|chat| chat.text_of(chat.known(chat.seq_of(intent.message)?)?));
             if before != Some(text) {
                 write(model, key, vec![Body::edit(text, intent.message)], effects);
                 model.show_info(EDITED);

@@ -3,8 +3,9 @@
 
 use super::keys;
 use super::model::{ChatKey, Model};
+use super::pages::PAGE;
 use super::selection::{self, At};
-use super::update::{Effect, PAGE};
+use super::update::Effect;
 use crate::chat::ids::ConversationId;
 
 /// A message that is shown as soon as it is loaded.
@@ -58,12 +59,10 @@ pub(super) fn settle(model: &mut Model) -> Option<Effect> {
         return None;
     }
     let (first, last) = (chat.first(), chat.last_seq);
-    let conversation = chat.id.filter(|_| is_ready && !chat.fetching)?;
-    if chat.fetch_after_ms > now_ms {
+    if !is_ready || !chat.may_fetch(now_ms) {
         return None;
     }
-    chat.fetching = true;
     let from = seq.saturating_sub(PAGE / 2).max(first);
     let to = last.min(from.saturating_add(PAGE - 1));
-    Some(Effect::History { chat: key, conversation, from, to, current: false })
+    chat.request_page((from, to), false)
 }

@@ -17,6 +17,7 @@ pub(crate) mod model;
 pub(crate) mod new_room;
 mod notes;
 pub(crate) mod notify;
+mod pages;
 pub(crate) mod room_requests;
 pub(crate) mod rooms;
 pub(crate) mod search;

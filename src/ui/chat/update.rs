@@ -6,16 +6,16 @@ use super::layout::Layout;
 use super::list::{self, RoomsFor};
 use super::memory::Memory;
 use super::model::{ChatKey, Message, Model, Scroll};
+use super::plain::printer::UNREAD_SHOWN;
 use super::room_requests::RoomOrder;
 use super::search::{SearchEffect, SearchMsg};
 use super::settings::Settings;
 use super::timeline::Frame;
 use super::{attention, clipboard, events, inspect, jump, keys, long, members, mouse, notify};
-use super::{preferences, presence, rooms, search, selection, status, targets, waiting};
+use super::{pages, preferences, presence, rooms, search, selection, status, targets, waiting};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::mentions::Mentions;
 use crate::chat::message::{Body, KIND_DELETION, KIND_TEXT, Run};
-use crate::chat::refusal::Refusal;
 use crate::client::{
     ClientError, ClientEvent, Connection, FoundUser, LocalId, Presence, PresenceSettings,
     Recipient, Saved, WaitingMessage,
@@ -24,12 +24,8 @@ use crate::limits;
 use crate::wire::message::{ConversationInfo, Member};
 use crossterm::event::{KeyEvent, KeyEventKind, MouseEvent};
 
-/// Messages per page of history.
-pub(crate) const PAGE: u64 = 100;
 /// Maximum size of the text in the input, in bytes.
 pub(super) const PASTE_BYTES: usize = 8 * limits::BODY_BYTES;
-/// A failed page is requested again after this time, in milliseconds.
-const FETCH_AGAIN_MS: u64 = 1_000;
 /// In plain mode, a question can be answered for this long, in milliseconds.
 const PLAIN_QUESTION_MS: u64 = 60_000;
 
@@ -85,6 +81,12 @@ pub(crate) enum Msg {
     /// The answer to [`Effect::History`].
     Page {
         chat: ChatKey,
+        result: Result<Vec<Run>, ClientError>,
+    },
+    /// The answer to [`Effect::Quote`].
+    Quote {
+        chat: ChatKey,
+        message: MessageId,
         result: Result<Vec<Run>, ClientError>,
     },
     /// The answer to [`Effect::Join`], or why [`Effect::Create`] failed.
@@ -183,7 +185,7 @@ pub(crate) enum Effect {
     Members {
         room: ConversationId,
     },
-    /// Request a page of history, from `from` to `to` inclusive.
+    /// Request a page of history, from `from` to `to` inclusive, and its later changes.
     History {
         /// Returned with the page.
         chat: ChatKey,
@@ -192,6 +194,13 @@ pub(crate) enum Effect {
         to: u64,
         /// Whether to read through a quorum.
         current: bool,
+    },
+    /// Request a message that another one refers to, and its changes.
+    Quote {
+        /// Returned with the answer.
+        chat: ChatKey,
+        conversation: ConversationId,
+        message: MessageId,
     },
     /// Search or export messages.
     Search(SearchEffect),
@@ -265,7 +274,8 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::NotSent { chat, texts, why } => waiting::not_sent(model, chat, &texts, &why),
         Msg::Withdrawn { taken, late, edit } => waiting::on_withdrawn(model, &taken, late, edit),
         Msg::Found { chat, result } => waiting::found(model, chat, result, &mut effects),
-        Msg::Page { chat, result } => page(model, chat, result),
+        Msg::Page { chat, result } => pages::on_page(model, chat, result),
+        Msg::Quote { chat, message, result } => pages::on_quote(model, chat, message, &result),
         Msg::Joined { chat, result } => rooms::on_joined(model, chat, result, &mut effects),
         Msg::RoomChanged { command, result } => match result {
             Ok(done) if done.is_empty() => {}
@@ -381,8 +391,9 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     let key = chat.key;
     let frame = Frame::new(model, layout.timeline);
     let bottom = chat.scroll == Scroll::Bottom || frame.window(chat).at_bottom;
-    let asks = ready && !chat.fetching && chat.fetch_after_ms <= now_ms && !chat.is_fully_loaded();
-    let gap = if asks { frame.gap(chat) } else { None };
+    let lacks = ready && !chat.is_fully_loaded();
+    let view = lacks.then(|| (frame.window(chat), chat.may_fetch(now_ms).then(|| frame.gap(chat))));
+    let newest = if model.is_plain { UNREAD_SHOWN } else { 0 };
     // Passing through a conversation does not count as reading it: the user must stay, or press a
     // key.
     model.viewing = match model.viewing.filter(|(at, _)| *at == key) {
@@ -406,44 +417,47 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
             effects.extend(chat.id.map(|conversation| Effect::Mark { conversation, read: last }));
         }
     }
-    if let (Some(gap), Some(conversation)) = (gap, chat.id) {
-        let (from, to) = if gap.from_above {
-            (gap.first, gap.last.min(gap.first + PAGE - 1))
-        } else {
-            (gap.first.max((gap.last + 1).saturating_sub(PAGE)), gap.last)
-        };
-        chat.fetching = true;
-        // The newest page is read through a quorum. After a failure, every second attempt asks the
-        // server alone, which is safe because messages never change.
-        let current = to == chat.last_seq && chat.fetch_failures.is_multiple_of(2);
-        effects.push(Effect::History { chat: chat.key, conversation, from, to, current });
+    if let Some((window, gap)) = view {
+        effects.extend(pages::request(chat, (&window, gap.flatten()), newest, now_ms));
     }
     effects
 }
 
-/// Adds a run of messages to its conversation, and returns how many of them are new.
-pub(super) fn put_run(model: &mut Model, key: ChatKey, run: &Run) -> u64 {
+/// Adds a run of messages to its conversation.
+pub(super) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
+    let (me, messages) = (model.me, messages_of(model, key, run));
+    let Some(chat) = model.chat_mut(key) else { return };
+    for (seq, message) in messages {
+        chat.put(me, seq, message);
+    }
+}
+
+/// The messages of a run, with their sequence numbers. Notes the sender's name, and removes what
+/// the run shows as deleted from the input history.
+pub(super) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(u64, Message)> {
     let (me, own, cluster) = (model.me, model.name.clone(), model.cluster_name.clone());
     let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster);
     let is_named = |found: &Mentions| {
         found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
     };
-    let Some(chat) = model.chat_mut(key) else { return 0 };
+    let Some(chat) = model.chat_mut(key) else { return Vec::new() };
     if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
         chat.names.insert(run.sender, run.sender_name.clone());
     }
-    let (mut new, mut deleted) = (0, Vec::new());
+    let (mut messages, mut deleted) = (Vec::new(), Vec::new());
     for (seq, body) in (run.first_seq..).zip(&run.bodies) {
         let content = chat.content(is_named, run.sender, body);
         let (id, at_ms, sender) = (run.id(seq - run.first_seq), run.at_ms, run.sender);
         let message = Message { id, at_ms, sender, about: body.refers_to, content };
         if let Some(target) = body.refers_to.filter(|_| body.kind == KIND_DELETION) {
             deleted.append(&mut chat.own_texts(me, target));
+        } else if body.is_deleted() {
+            deleted.append(&mut chat.own_texts(me, id));
         }
-        new += u64::from(chat.put(me, seq, message));
+        messages.push((seq, message));
     }
     model.forget_sent(&deleted);
-    new
+    messages
 }
 
 /// The text of a message, or a placeholder for a kind that this version does not know.
@@ -454,33 +468,6 @@ pub(super) fn text(body: &Body) -> Box<str> {
         words.into()
     } else {
         format!("(message of kind {}: update rustchat to read it)", body.kind).into()
-    }
-}
-
-fn page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
-    let now_ms = model.now_ms;
-    let mut new = 0;
-    for run in result.iter().flatten() {
-        if !run.is_placeholder() {
-            new += put_run(model, key, run);
-        } else if let (me, Some(chat)) = (model.me, model.chat_mut(key)) {
-            chat.remove_upto(me, run.last_seq());
-            new += 1;
-        }
-    }
-    let Some(chat) = model.chat_mut(key) else { return };
-    chat.fetching = false;
-    if new > 0 {
-        chat.fetch_failures = 0;
-    } else {
-        // No messages: the server may be behind, or the connection lost.
-        chat.fetch_failures = chat.fetch_failures.saturating_add(1);
-        chat.fetch_after_ms = now_ms + FETCH_AGAIN_MS;
-        if let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result
-            && chat.fetch_failures == 1
-        {
-            model.show_error(why.to_string());
-        }
     }
 }
 

@@ -49,6 +49,7 @@ impl From<&ClientMsg> for Frame {
                     request: *request,
                     conversation: conversation.0,
                     message: Some(message.into()),
+                    with_changes: false,
                 })
             }
             ClientMsg::Lookup { request, name } => {
@@ -175,6 +176,7 @@ impl From<&Fetch> for pb::Fetch {
             from: f.from,
             to: f.to,
             current: f.current,
+            with_changes: false,
         }
     }
 }

@@ -80,13 +80,38 @@ const SERVER_BOUNDS: &[weigh::Bound] = &[
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is
 /// [`WireError::Unknown`].
 pub fn decode_client(payload: Bytes) -> Result<ClientMsg, WireError> {
+    Ok(decode_request(payload)?.0)
+}
+
+/// Like [`decode_client`]. Also returns whether it is a fetch that asks for later changes.
+pub(crate) fn decode_request(payload: Bytes) -> Result<(ClientMsg, bool), WireError> {
     weigh::check(&payload, CLIENT_BOUNDS)?;
-    convert::read::<pb::ClientFrame>(payload)?.try_into()
+    let mut frame = convert::read::<pb::ClientFrame>(payload)?;
+    let with_changes = with_changes_of(&mut frame).is_some_and(|field| *field);
+    Ok((frame.try_into()?, with_changes))
 }
 
 #[must_use]
 pub fn encode_client(message: &ClientMsg) -> Bytes {
-    convert::write(&pb::ClientFrame::from(message))
+    encode_request(message, false)
+}
+
+/// Like [`encode_client`]. With `with_changes`, a fetch also asks for later changes.
+#[must_use]
+pub(crate) fn encode_request(message: &ClientMsg, with_changes: bool) -> Bytes {
+    let mut frame = pb::ClientFrame::from(message);
+    if let Some(field) = with_changes_of(&mut frame) {
+        *field = with_changes;
+    }
+    convert::write(&frame)
+}
+
+fn with_changes_of(frame: &mut pb::ClientFrame) -> Option<&mut bool> {
+    match frame.frame.as_mut()? {
+        pb::client_frame::Frame::Fetch(fetch) => Some(&mut fetch.with_changes),
+        pb::client_frame::Frame::FetchMessage(fetch) => Some(&mut fetch.with_changes),
+        _ => None,
+    }
 }
 
 /// Decodes a message from a server; bodies share `payload`. A message of a newer protocol is

@@ -24,7 +24,7 @@ use std::ops::Range;
 /// Messages shown when a conversation is opened, if fewer are unread.
 const SHOWN: usize = 5;
 /// Unread messages shown when a conversation is opened. `/older` shows the others.
-const UNREAD_SHOWN: usize = 50;
+pub(in crate::ui::chat) const UNREAD_SHOWN: usize = 50;
 /// A connection is reported once it has lasted this long, in milliseconds.
 const CONNECTION_MS: u64 = 1_000;
 /// The state of the last own message is reported once it has lasted this long, in milliseconds.
@@ -237,6 +237,10 @@ impl Printer {
             let Some(first) = first_shown(chat) else { return };
             self.written = first..first;
         }
+        // A line is written once, so it waits for its quote.
+        if awaits(model, chat, self.written.end..u64::MAX) {
+            return;
+        }
         let is_new = self.written.is_empty() && !self.has_typed;
         for (seq, message) in chat.messages.range(self.written.end..) {
             let is_typed = chat.written.contains_key(seq) && chat.waited_since(*seq).is_none();
@@ -258,8 +262,11 @@ impl Printer {
         if has(|row| matches!(row, Row::Gap(..))) && model.ready() {
             return;
         }
-        self.wants_older = false;
         let from = window.top.0.min(self.written.start);
+        if awaits(model, chat, from..self.written.start) {
+            return;
+        }
+        self.wants_older = false;
         let earlier = chat.messages.range(from..self.written.start);
         for (seq, message) in earlier.filter(|(_, message)| !message.is_change()) {
             self.message(model, chat, (*seq, message), out);
@@ -277,6 +284,9 @@ impl Printer {
         let selection = chat.selected();
         let at = selection.map(|selection| selection.at);
         if at != self.selected {
+            if matches!(at, Some(At::Committed(seq)) if awaits(model, chat, seq..seq + 1)) {
+                return;
+            }
             (self.selected, self.details) = (at, Vec::new());
             if let Some(At::Committed(seq)) = at
                 && let Some(message) = chat.messages.get(&seq)
@@ -359,6 +369,11 @@ impl Printer {
             self.notice = Some((*notice).clone());
         }
     }
+}
+
+/// Whether an answer is on its way that may change the lines of these messages.
+fn awaits(model: &Model, chat: &Chat, seqs: Range<u64>) -> bool {
+    model.ready() && chat.awaits(seqs)
 }
 
 /// Adds lines to the draft without sending it.
