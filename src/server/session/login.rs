@@ -31,6 +31,9 @@ pub(super) enum Attempt {
     /// This server would refuse the registration. Waits for a quorum read, since its state may be
     /// behind.
     Registering { name: UserName, credentials: Credentials },
+    /// The registration is refused. Only a client with the right password learns that the name is
+    /// taken, and then logs in.
+    Refusing(Refusal),
     /// Hashes a new user's password.
     Hashing { name: UserName, credentials: Credentials },
     /// Checks a known user's password. `wrong` is the answer if it is wrong.
@@ -231,18 +234,13 @@ impl Session {
 
     fn on_register(&mut self, device: DeviceId, credentials: Credentials) {
         let Some(name) = self.named(&credentials) else { return };
-        match self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id)) {
-            None if self.may_register(&credentials).is_ok() => self.hash(device, name, credentials),
-            None => {
-                let attempt = Attempt::Registering { name, credentials };
-                self.phase = Phase::Login { device, attempt };
-                self.ask(Query::Barrier);
-            }
-            Some(owner) => self.on_name_taken(device, name, owner, credentials),
+        if self.may_register(&credentials).is_ok() {
+            return self.continue_registration(device, name, credentials);
         }
+        self.phase = Phase::Login { device, attempt: Attempt::Registering { name, credentials } };
+        self.ask(Query::Barrier);
     }
 
-    /// Checked before hashing, so that clients that may not register cannot make the server hash.
     fn may_register(&self, credentials: &Credentials) -> Result<(), Refusal> {
         let invite = invite_hash(&credentials.invite);
         self.setup.state.read(|r| r.state.may_register(invite))
@@ -259,13 +257,22 @@ impl Session {
         name: UserName,
         credentials: Credentials,
     ) {
-        match self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id)) {
-            Some(owner) => self.on_name_taken(device, name, owner, credentials),
-            None => match self.may_register(&credentials) {
-                Ok(()) => self.hash(device, name, credentials),
-                Err(refusal) => self.refuse_login(refusal, ""),
-            },
+        let owner = self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id));
+        match (self.may_register(&credentials), owner) {
+            (Ok(()), None) => self.hash(device, name, credentials),
+            (Ok(()), Some(owner)) => self.on_name_taken(device, name, owner, credentials),
+            (Err(refusal), Some(owner)) if self.is_device_of(device, owner) => {
+                self.verify(device, name, credentials, refusal);
+            }
+            (Err(refusal), _) => {
+                self.ask(Query::Verify { name, password: credentials.password });
+                self.phase = Phase::Login { device, attempt: Attempt::Refusing(refusal) };
+            }
         }
+    }
+
+    fn is_device_of(&self, device: DeviceId, user: UserId) -> bool {
+        self.setup.state.read(|r| r.state.device(device).is_some_and(|d| d.row.user == user))
     }
 
     /// If the name is taken by the device's own user, the answer to its registration was lost:
@@ -277,9 +284,7 @@ impl Session {
         owner: UserId,
         credentials: Credentials,
     ) {
-        let own =
-            self.setup.state.read(|r| r.state.device(device).is_some_and(|d| d.row.user == owner));
-        if own {
+        if self.is_device_of(device, owner) {
             self.verify(device, name, credentials, Refusal::NameTaken);
         } else {
             self.refuse_login(Refusal::NameTaken, "");
@@ -346,17 +351,19 @@ impl Session {
     }
 
     pub(super) fn on_verified(&mut self, result: Result<Option<Verified>, Failure>, now: Instant) {
-        let Some((device, Attempt::Verifying { name, key, wrong })) = self.take_attempt() else {
-            return;
-        };
-        match result {
-            Err(busy @ Failure::Busy(_)) => {
+        let Some((device, attempt)) = self.take_attempt() else { return };
+        match (attempt, result) {
+            (_, Err(busy @ Failure::Busy(_))) => {
                 self.note_failed_login(LoginResult::Deferred);
                 self.defer_login(busy);
             }
-            Err(failure) => self.defer_login(failure),
-            Ok(None) => self.refuse_login(wrong, ""),
-            Ok(Some(Verified { user, passwords, token })) => {
+            (_, Err(failure)) => self.defer_login(failure),
+            (Attempt::Verifying { wrong, .. } | Attempt::Refusing(wrong), Ok(None)) => {
+                self.refuse_login(wrong, "");
+            }
+            (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
+            (Attempt::Verifying { name, key, .. }, Ok(Some(verified))) => {
+                let Verified { user, passwords, token } = verified;
                 let session = LoginId(self.unique());
                 let command = Command::AddDevice(AddDevice {
                     user,
@@ -372,6 +379,7 @@ impl Session {
                 let login = ProposedLogin { command, session, token, name, credentials, again };
                 self.propose(device, login);
             }
+            _ => {}
         }
     }
 

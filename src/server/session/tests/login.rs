@@ -6,6 +6,7 @@ use crate::chat::event::Event;
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
+use crate::chat::write::Registration;
 use crate::client::key::DeviceKey;
 use crate::limits;
 use crate::server::hub::{SessionEvent, SessionEvents};
@@ -157,6 +158,32 @@ fn wrong_password_and_unknown_user_get_one_answer() {
     }
     assert_eq!(answers[0], answers[1]);
     assert_eq!(refusal(&answers[0]), Some((Refusal::BadCredentials, false)));
+}
+
+#[test]
+fn who_may_not_register_learns_of_a_name_only_with_its_password() {
+    for (policy, invite, expected) in [
+        (Registration::Closed, "", Refusal::RegistrationClosed),
+        (Registration::Invite, "", Refusal::InvitationNeeded),
+        (Registration::Invite, "guessed", Refusal::InvitationInvalid),
+    ] {
+        let server = server(vec![Command::SetRegistration(policy)]);
+        let answer = |name: &str, verified: Option<Verified>| {
+            let mut session = welcomed(&server, 9);
+            let credentials = Credentials { invite: invite.to_owned(), ..credentials(name) };
+            let asked = said(&mut session, ClientMsg::Register(credentials));
+            assert_eq!(asked, [Output::Ask(Query::Barrier)], "{name}");
+            session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
+            let asked = session.outputs();
+            assert!(matches!(&asked[..], [Output::Ask(Query::Verify { .. })]), "{name}: {asked:?}");
+            session.on_answer(QueryResult::Verified(Ok(verified)), Instant::now());
+            refusal(&session.outputs())
+        };
+        assert_eq!(answer("bob", None), Some((expected, false)));
+        assert_eq!(answer("nobody", None), Some((expected, false)));
+        let proven = Verified { user: BOB, passwords: 0, token: [3; 32] };
+        assert_eq!(answer("bob", Some(proven)), Some((Refusal::NameTaken, false)));
+    }
 }
 
 #[test]
