@@ -11,6 +11,17 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           action: "rustchat status; start it, or find out why it cannot be reached"
 
+      # The other critical alerts need a running server. Service discovery may also drop the targets.
+      - alert: RustchatAllServersDown
+        expr: >
+          count by (job) (count_over_time(up{job=~"rustchat.*"}[1d]))
+          unless max by (job) (up{job=~"rustchat.*"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "no server of {{ $labels.job }} answers"
+          action: "rustchat status; start the servers, or find out why they cannot be reached"
+
       - alert: RustchatNoLeader
         expr: max by (job) (rustchat_raft_has_leader) == 0
         for: 1m
@@ -100,6 +111,14 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires within 30 days"
           action: "rustchat keys node ID --renew, and copy the file to the server; no restart is needed"
+
+      - alert: RustchatTlsCertExpiring
+        expr: rustchat_tls_cert_expiry_timestamp_seconds - time() < 10 * 24 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "the certificate of {{ $labels.instance }} for IRC and webhooks expires within 10 days"
+          action: "renew the files in tls_cert and tls_key; no restart is needed"
 
       - alert: RustchatStorageDown
         expr: rustchat_storage_up == 0

@@ -578,3 +578,58 @@ tests:
       exp_annotations:
         summary: n1 has skipped a command that no server can apply
         action: rustchat events names the entry; report the bug
+- interval: 30s
+  input_series:
+  - series: up{job="rustchat",instance="n1"}
+    values: 1x4 0x36
+  - series: up{job="rustchat",instance="n2"}
+    values: 1x20 0x10 1x8
+  - series: up{job="rustchat-east",instance="e1"}
+    values: 1x40
+  - series: up{job="other",instance="o1"}
+    values: 0x40
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: RustchatAllServersDown
+  - eval_time: 12m
+    alertname: RustchatAllServersDown
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: critical
+      exp_annotations:
+        summary: no server of rustchat answers
+        action: rustchat status; start the servers, or find out why they cannot be reached
+  - eval_time: 17m
+    alertname: RustchatAllServersDown
+- interval: 30s
+  input_series:
+  - series: up{job="rustchat",instance="n1"}
+    values: 1x10 stale
+  alert_rule_test:
+  - eval_time: 8m
+    alertname: RustchatAllServersDown
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: critical
+      exp_annotations:
+        summary: no server of rustchat answers
+        action: rustchat status; start the servers, or find out why they cannot be reached
+- interval: 1m
+  input_series:
+  - series: rustchat_tls_cert_expiry_timestamp_seconds{job="rustchat",instance="n1"}
+    values: 866000x200
+  alert_rule_test:
+  - eval_time: 80m
+    alertname: RustchatTlsCertExpiring
+  - eval_time: 120m
+    alertname: RustchatTlsCertExpiring
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: the certificate of n1 for IRC and webhooks expires within 10 days
+        action: renew the files in tls_cert and tls_key; no restart is needed

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 12] = [
+const SELF_REPORTED: [Reason; 13] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -25,6 +25,7 @@ const SELF_REPORTED: [Reason; 12] = [
     Reason::NoLeader,
     Reason::SlowDisk,
     Reason::StorageUnavailable,
+    Reason::TlsCertExpiring,
 ];
 /// A leader that has not been confirmed by a majority for this long no longer counts as leader.
 const QUORUM_AGE: Duration = Duration::from_secs(3);

@@ -53,6 +53,8 @@ pub(crate) enum Reason {
     Flapping,
     /// The node's certificate expires soon, or has expired.
     CertExpiring,
+    /// The same for its certificate for IRC and webhooks.
+    TlsCertExpiring,
     /// The node's clock differs from those of the others.
     ClockSkew,
     /// The time of the last message is ahead of the nodes' clocks.
@@ -67,7 +69,7 @@ pub(crate) enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub(crate) const ALL: [Self; 29] = [
+    pub(crate) const ALL: [Self; 30] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -92,6 +94,7 @@ impl Reason {
         Self::LinkDown,
         Self::Flapping,
         Self::CertExpiring,
+        Self::TlsCertExpiring,
         Self::ClockSkew,
         Self::LogAhead,
         Self::VersionSkew,
@@ -127,6 +130,7 @@ impl Reason {
             Self::LinkDown => "link_down",
             Self::Flapping => "flapping",
             Self::CertExpiring => "cert_expiring",
+            Self::TlsCertExpiring => "tls_cert_expiring",
             Self::ClockSkew => "clock_skew",
             Self::LogAhead => "log_ahead",
             Self::VersionSkew => "version_skew",
@@ -167,6 +171,7 @@ impl Reason {
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
             Self::Flapping => "the leader changes often: check disks and network",
             Self::CertExpiring => "renew its key: `keys node ID --renew`",
+            Self::TlsCertExpiring => "renew the files in tls_cert and tls_key",
             Self::ClockSkew => "set its clock",
             Self::LogAhead => {
                 "a clock was ahead: new messages keep its time until other clocks reach it"

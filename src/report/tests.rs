@@ -391,6 +391,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         | Reason::ApplyBacklog
         | Reason::Learner
         | Reason::LogAhead
+        | Reason::TlsCertExpiring
         | Reason::Draining => says(reason.code()),
     }
 }

@@ -70,11 +70,12 @@ fn report(looked: Result<bool, KeysError>, identity: &Identity, failed: &mut Opt
     }
 }
 
-/// Loads the certificate for IRC and webhooks whenever its files change. Files that cannot be used
-/// do not stop the server: the cluster needs its vote.
+/// Loads the certificate for IRC and webhooks whenever its files change, and warns daily before it
+/// expires. Files that cannot be used do not stop the server: the cluster needs its vote.
 pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
     let watch = async {
         let mut failed = None;
+        let mut warned_on_day = None;
         loop {
             let again = Arc::clone(&certificate);
             let loaded = tokio::task::spawn_blocking(move || again.load(SystemTime::now())).await;
@@ -90,6 +91,12 @@ pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: Can
                 _ => {}
             }
             failed = loaded.err();
+            let today = now_ms() / DAY_MS;
+            if let Some(warning) = certificate.expiry_warning(now_ms() / 1000)
+                && warned_on_day.replace(today) != Some(today)
+            {
+                tracing::warn!("{warning}: renew it");
+            }
             sleep(limits::KEYS_POLL_INTERVAL).await;
         }
     };

@@ -66,6 +66,8 @@ pub(crate) struct ServerContext {
     /// TLS for client connections, if enabled.
     pub tls: Option<tls::Server>,
     pub gateways: Gateways<GatewayAddress>,
+    /// The certificate in `tls_cert`.
+    pub public_certificate: Option<Arc<tls::PublicCertificate>>,
     /// The leader, its term and the number of live voters. Notified only when they change.
     pub cluster: watch::Receiver<ClusterState>,
     /// Whether this server sends its clients elsewhere.

@@ -60,7 +60,7 @@ impl Readiness {
         Self { ready, reasons, why: texts.join("; ") }
     }
 
-    /// Adds what is wrong with the server's data, before all other reasons.
+    /// Adds a finding that leaves the server ready, before all other reasons.
     #[must_use]
     pub(super) fn with(mut self, finding: Option<(Reason, String)>) -> Self {
         if let Some((reason, text)) = finding {

@@ -327,6 +327,7 @@ impl Supervisor {
             keys: self.config.keys.clone(),
             tls: self.listener.tls().cloned(),
             gateways: Gateways::of(&self.config),
+            public_certificate: self.config.public_certificate.clone(),
             disk_full: Default::default(),
             cluster,
             draining,

@@ -9,6 +9,7 @@ use crate::chat::write::Registration;
 use crate::clock::now_ms;
 use crate::raft::TimingSummary;
 use crate::raft::types::{ElectionCounts, NodeEvent};
+use crate::report::reason::Reason;
 use crate::store::disk::Disk;
 use crate::wire::code::{Code, Role};
 use crate::wire::message::{ServerMsg, Where};
@@ -39,6 +40,7 @@ pub(super) fn current(ctx: &ServerContext) -> Status {
     let disk = ctx.store.disk();
     let syncs = ctx.node.syncs();
     let readiness = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs)
+        .with(public_certificate(ctx))
         .with(ctx.setup.state.integrity().reason());
     let mark = ctx.store.checkpoint();
     let (cluster, generation) = ctx.setup.state.identity().unwrap_or_default();
@@ -132,6 +134,11 @@ pub(super) fn event(node_id: u32, e: &NodeEvent) -> Event {
         text: e.text.clone(),
         same_leader: e.same_leader,
     }
+}
+
+fn public_certificate(ctx: &ServerContext) -> Option<(Reason, String)> {
+    let warning = ctx.public_certificate.as_ref()?.expiry_warning(now_ms() / 1000)?;
+    Some((Reason::TlsCertExpiring, warning))
 }
 
 fn registration(ctx: &ServerContext) -> &'static str {

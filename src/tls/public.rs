@@ -11,6 +11,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::SystemTime;
 
+/// The time left at which a renewal is overdue: certificates of 45 days are renewed with 15 left.
+const EXPIRING_S: u64 = 10 * 86_400;
+
 /// A certificate chain and its key in PEM files, which another program renews. Handshakes fail
 /// until they have been loaded.
 #[derive(Debug)]
@@ -28,6 +31,21 @@ impl PublicCertificate {
 
     fn current(&self) -> Option<Arc<CertifiedKey>> {
         self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// When the certificate in use expires, in seconds of UNIX time.
+    #[must_use]
+    pub(crate) fn expires_at_s(&self) -> Option<u64> {
+        let (_, until) = times(self.current()?.cert.first()?)?;
+        Some(until)
+    }
+
+    /// A warning if the certificate in use has expired at `now_s`, or does so soon.
+    #[must_use]
+    pub(crate) fn expiry_warning(&self, now_s: u64) -> Option<String> {
+        let until = self.expires_at_s().filter(|until| until.saturating_sub(now_s) < EXPIRING_S)?;
+        let verb = if until < now_s { "expired" } else { "expires" };
+        Some(format!("the certificate for IRC and webhooks (tls_cert) {verb} on {}", date(until)))
     }
 
     /// Reads the files. Returns whether they have a new certificate.
@@ -105,6 +123,12 @@ mod tests {
         assert_eq!(load(&expired.0, &expired.1), None);
         assert_eq!(load("", ""), None);
         assert_eq!(load(&first.0, &first.1), Some(false), "it stayed in use");
+        let until = public.expires_at_s().unwrap();
+        let warning = |now_s| public.expiry_warning(now_s).unwrap_or_default();
+        assert_eq!(warning(until - 15 * 86_400), "");
+        assert!(warning(until - 9 * 86_400).ends_with("expires on 3000-01-01"));
+        assert!(warning(until + 1).ends_with("expired on 3000-01-01"));
         assert_eq!(load(&second.0, &second.1), Some(true));
+        assert_eq!(warning(until + 1), "");
     }
 }

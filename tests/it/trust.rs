@@ -1,6 +1,7 @@
 //! TLS between servers and with clients: unknown, changed and renewed keys.
 
 use crate::harness::{Cluster, ends, texts, wait_until};
+use crate::operators::get;
 use rustchat::tls;
 use serde_json::json;
 use std::path::Path;
@@ -111,6 +112,32 @@ fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
         });
     }
     cluster.leader_among(&[2, 3]);
+}
+
+#[test]
+fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
+    let mut cluster = Cluster::setup().option("--tls-cert", "crt").option("--tls-key", "key").of(1);
+    let home = cluster.home().to_owned();
+    let issue = |days: u64| {
+        let until = SystemTime::now() + Duration::from_secs(days * 86_400);
+        let key = rcgen::KeyPair::generate().unwrap();
+        let mut params = rcgen::CertificateParams::new(["chat.example".to_owned()]).unwrap();
+        params.not_after = until.into();
+        std::fs::write(home.join("key"), key.serialize_pem()).unwrap();
+        std::fs::write(home.join("crt"), params.self_signed(&key).unwrap().pem()).unwrap();
+        until.duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs()
+    };
+    let until_s = issue(2);
+    cluster.start_all();
+    cluster.leader();
+    let is_announced = || texts(&cluster.rustchat(&["status"])).0.contains("tls_cert_expiring");
+    assert!(is_announced());
+    let (_, metrics) = get(cluster.admin(1), "/metrics").unwrap();
+    let metric = format!("\nrustchat_tls_cert_expiry_timestamp_seconds {until_s}\n");
+    assert!(metrics.contains(&metric), "{metrics}");
+    wait_until(SOON, "it is logged", || cluster.log(1).find("(tls_cert) expires on"));
+    issue(45);
+    wait_until(SOON, "the renewal counts", || (!is_announced()).then_some(()));
 }
 
 #[test]

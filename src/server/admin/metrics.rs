@@ -64,6 +64,9 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
         record_presence(&ctx.setup.presence);
         let backup = seconds(ctx.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
+        if let Some(at_s) = ctx.public_certificate.as_ref().and_then(|it| it.expires_at_s()) {
+            gauge!("rustchat_tls_cert_expiry_timestamp_seconds").set(float(at_s));
+        }
     }
     Some(in_seconds(&handle.render()))
 }
@@ -270,6 +273,10 @@ fn describe_gauges() {
         (
             "rustchat_certificate_expiry_timestamp_seconds",
             "When this server's certificate expires, in seconds of UNIX time",
+        ),
+        (
+            "rustchat_tls_cert_expiry_timestamp_seconds",
+            "When the certificate for IRC and webhooks expires, in seconds of UNIX time",
         ),
         ("rustchat_ready", "Whether clients should be sent to this server"),
         ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),
