@@ -3,9 +3,10 @@
 
 use super::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
 use super::link::{KNOWS_EDITS, Link};
-use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run};
+use super::note::Note;
 use super::refusal::Refusal;
-use super::state::{EDITS_FORMAT, State};
+use super::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::RoomRole;
 use crate::limits;
 
@@ -40,12 +41,16 @@ impl State {
             // A copy assigns such IDs to messages from third clusters.
             return Err(Refusal::ThirdCluster);
         }
+        let is_moderator =
+            || self.rooms.get(&id).is_some_and(|room| room.role(from.user) >= RoomRole::Moderator);
+        if body.kind == KIND_DELETION && self.is_deletable_note(id, message) {
+            // The state does not know a note's author.
+            return if is_moderator() { Ok(()) } else { Err(Refusal::NotAllowed) };
+        }
         let author = self.author(from, message).ok_or(Refusal::NoSuchMessage)?;
         if !self.is_known_everywhere(id, author) {
             return Err(Refusal::ThirdCluster);
         }
-        let is_moderator =
-            || self.rooms.get(&id).is_some_and(|room| room.role(from.user) >= RoomRole::Moderator);
         match body.kind {
             KIND_EDIT if author != from.user => Err(Refusal::NotAuthor),
             KIND_DELETION if author != from.user && !is_moderator() => Err(Refusal::NotAuthor),
@@ -54,6 +59,43 @@ impl State {
             // Only servers write the tombstone of a change.
             _ => Err(Refusal::Protocol),
         }
+    }
+
+    /// Whether this is the ID of a note in a room of this cluster, in a format that can delete it.
+    pub(crate) fn is_deletable_note(&self, id: ConversationId, message: MessageId) -> bool {
+        let Some(room) = self.rooms.get(&id) else { return false };
+        // The rest of the device's ID is the generation, which may be an earlier one.
+        let is_of_room = message.device.0.starts_with(&id.0.to_be_bytes());
+        self.meta.format >= SAFEGUARDS_FORMAT
+            && room.row.original.is_none()
+            && message.group == Group::MAX
+            && is_of_room
+            && (1..=room.row.last_seq).contains(&message.number)
+    }
+
+    /// Makes the deletions of notes in a run for a copy refer to the copy's notes, whose IDs have
+    /// its own seqs. The run begins at `owners_seq` in the owner's room, and a note is as far before
+    /// it in both.
+    pub(super) fn refer_to_copied_notes(&self, run: &mut Run, owners_seq: u64) {
+        if self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        let (origin, device) = (self.meta.cluster, self.note_device(run.conversation));
+        for body in run.bodies.iter_mut().filter(|body| body.kind == KIND_DELETION) {
+            let Some(note) = body.refers_to.as_mut().filter(|id| id.group == Group::MAX) else {
+                continue;
+            };
+            let distance = owners_seq.saturating_sub(note.number);
+            let number = run.first_seq.saturating_sub(distance);
+            *note = MessageId { origin, device, group: Group::MAX, number };
+        }
+    }
+
+    /// Whether a user who may not write for this reason may still delete messages: in a moderated
+    /// or archived room, or with a deleted user.
+    pub(super) fn may_still_delete(&self, refusal: Refusal) -> bool {
+        matches!(refusal, Refusal::NotAllowed | Refusal::NoSuchUser)
+            || (refusal == Refusal::Archived && self.meta.format >= SAFEGUARDS_FORMAT)
     }
 
     /// Whether all other clusters in a conversation support edits.
@@ -99,6 +141,21 @@ impl State {
             _ => true,
         };
         if is_allowed || !self.is_change(body) { body.clone() } else { body.deleted() }
+    }
+}
+
+impl Body {
+    /// Whether a change of this kind has an effect on this stored body, which has the ID `id`.
+    /// Deleting a message again counts as one: the text is gone.
+    #[must_use]
+    pub(crate) fn is_affected_by(&self, kind: u32, id: MessageId) -> bool {
+        let is_note = id.group == Group::MAX && self.kind == KIND_NOTE;
+        match kind {
+            KIND_DELETION if is_note => Note::has_free_text(self),
+            KIND_DELETION => self.has_content() || self.is_deleted(),
+            KIND_EDIT => self.has_content() && !self.is_change(),
+            _ => self.has_content(),
+        }
     }
 }
 

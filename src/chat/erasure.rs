@@ -4,7 +4,7 @@
 
 use super::changes::Changes;
 use super::command::Erase;
-use super::ids::{ConversationId, DeviceId, UserId};
+use super::ids::{ConversationId, DeviceId, MessageId, UserId};
 use super::message::Body;
 use super::refusal::Refusal;
 use super::state::State;
@@ -63,7 +63,12 @@ impl State {
         if self.device(erase.device).is_some() && self.eraser_of(erase.user) != Some(erase.device) {
             return Err(Refusal::DeviceTaken);
         }
-        if erase.messages.iter().any(|message| self.owner(message.device) != Some(erase.user)) {
+        // The state does not know a note's author: the server has read it in the history.
+        let is_own = |message: &MessageId| {
+            self.owner(message.device) == Some(erase.user)
+                || self.is_deletable_note(erase.conversation, *message)
+        };
+        if !erase.messages.iter().all(is_own) {
             return Err(Refusal::NotAuthor);
         }
         self.may_erase(erase.user, erase.conversation)

@@ -67,12 +67,23 @@ impl Body {
         kinds && self.refers_to.is_some()
     }
 
+    /// The message that this body changes.
+    #[must_use]
+    pub(crate) fn changed(&self) -> Option<MessageId> {
+        self.refers_to.filter(|_| self.is_change())
+    }
+
+    /// The message that an edit or a reaction is shown with.
+    #[must_use]
+    pub(crate) fn subject(&self) -> Option<MessageId> {
+        self.refers_to.filter(|_| matches!(self.kind, KIND_EDIT | KIND_REACTION))
+    }
+
     /// The tombstone of this body. The tombstone of a change keeps `refers_to`, so that it is not
     /// shown as a deleted message.
     #[must_use]
     pub fn deleted(&self) -> Self {
-        let refers_to = self.refers_to.filter(|_| self.is_change());
-        Self { kind: KIND_DELETED, data: Bytes::from_static(DELETED), refers_to }
+        Self { kind: KIND_DELETED, data: Bytes::from_static(DELETED), refers_to: self.changed() }
     }
 
     #[must_use]
@@ -134,6 +145,12 @@ impl Run {
     #[must_use]
     pub fn last_seq(&self) -> u64 {
         (self.first_seq + self.count()).saturating_sub(1)
+    }
+
+    /// Whether there is an edit or a reaction.
+    #[must_use]
+    pub(crate) fn has_subjects(&self) -> bool {
+        self.bodies.iter().any(|body| body.subject().is_some())
     }
 
     /// At most `count` bodies from `offset` on, as a run of their own.

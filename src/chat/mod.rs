@@ -21,6 +21,7 @@ pub mod space;
 pub mod state;
 pub mod text;
 pub mod tokens;
+pub(crate) mod visibility;
 pub mod write;
 
 mod account;

@@ -90,6 +90,16 @@ impl Note {
         text.split_once('\n').map(|(_, reason)| reason)
     }
 
+    /// Whether the body is a note with words that a user has chosen: a topic, a room's name or a
+    /// reason. Only such notes can be deleted.
+    #[must_use]
+    pub(crate) fn has_free_text(body: &Body) -> bool {
+        match Self::of(body) {
+            Some(Self::Topic(text) | Self::Renamed(text)) => !text.is_empty(),
+            _ => Self::reason(body).is_some(),
+        }
+    }
+
     /// Reads a note; `None` for a body of another kind, and for notes of newer versions.
     #[must_use]
     pub fn of(body: &Body) -> Option<Self> {

@@ -143,7 +143,7 @@ impl Refusal {
         (Self::RoomChanged, 28, "somebody else changed the room just now: check it and try again"),
         (Self::LocalOnly, 29, "only users of the room's own cluster may do this or be moderators"),
         (Self::NotUpgraded, 30, "rooms work once all servers are up and have this version"),
-        (Self::NoSuchMessage, 31, "there is no such message"),
+        (Self::NoSuchMessage, 31, "this conversation has no such message, or it was deleted"),
         (Self::NotAuthor, 32, "only its author may edit a message; moderators may delete it, too"),
         (
             Self::NoEditsYet,

@@ -244,7 +244,7 @@ impl State {
         Ok(())
     }
 
-    fn put_setting(
+    pub(super) fn put_setting(
         &mut self,
         changes: &mut Changes,
         author: Author,
@@ -384,6 +384,9 @@ pub(super) fn set(row: &mut Room, setting: &RoomSetting, is_guarded: bool) -> Ve
         RoomSetting::Name(_) if is_guarded => {
             row.former_names.extend(row.name.clone());
             row.former_names.drain(..row.former_names.len().saturating_sub(limits::FORMER_NAMES));
+        }
+        RoomSetting::Topic(topic) if is_guarded => {
+            row.topic_seq = if topic.is_empty() { 0 } else { row.last_seq + 1 };
         }
         RoomSetting::Private(on) if is_guarded => {
             set_one(row, &RoomSetting::SharedHistory(!on));

@@ -209,6 +209,7 @@ impl State {
             (run.origin, run.device) = (self.meta.cluster, self.note_device(id));
             (run.group, run.first_number) = (Group::MAX, first_seq);
         }
+        self.refer_to_copied_notes(&mut run, received.first_seq);
         self.append_to_room(changes, run);
         Ok(())
     }

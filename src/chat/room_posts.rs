@@ -2,11 +2,13 @@
 //! that it mentions, however many members there are.
 
 use super::changes::Changes;
-use super::ids::{ConversationId, UserId};
+use super::command::RoomSetting;
+use super::ids::{ChangeId, ConversationId, UserId};
 use super::link::Link;
 use super::mentions::Mentions;
-use super::message::{Body, KIND_NOTE, Run};
+use super::message::{Body, KIND_DELETION, KIND_NOTE, Run};
 use super::refusal::Refusal;
+use super::room_changes::Author;
 use super::state::{EDITS_FORMAT, State};
 use super::write::{RoomRole, SentIndex};
 use crate::limits;
@@ -67,7 +69,21 @@ impl State {
             self.mention(changes, id, (sender, seq), &mentions);
         }
         self.export_posted(changes, &run);
+        let deletes_topic = self.deletes_topic(&run);
         changes.runs.entry(id).or_default().push(run);
+        if deletes_topic {
+            let author = Author { user: Some(sender), change: ChangeId::default() };
+            self.put_setting(changes, author, id, &RoomSetting::Topic(String::new()));
+        }
+    }
+
+    /// Whether a run deletes the note with the room's present topic, which then must go as well.
+    fn deletes_topic(&self, run: &Run) -> bool {
+        let deletions = run.bodies.iter().filter(|body| body.kind == KIND_DELETION);
+        deletions.filter_map(|body| body.refers_to).any(|note| {
+            self.is_deletable_note(run.conversation, note)
+                && self.room(run.conversation).is_some_and(|room| room.row.topic_seq == note.number)
+        })
     }
 
     fn mention(

@@ -129,9 +129,8 @@ impl State {
     ) -> Result<ConversationId, Refusal> {
         let is_deletion = body.kind == KIND_DELETION && self.is_change(body);
         let id = match (resolved, to) {
-            // In a moderated room or with a deleted user, members may still delete their messages.
-            (Err(Refusal::NotAllowed | Refusal::NoSuchUser), Target::Conversation(id))
-                if is_deletion =>
+            (Err(refusal), Target::Conversation(id))
+                if is_deletion && self.may_still_delete(refusal) =>
             {
                 id
             }

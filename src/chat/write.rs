@@ -360,6 +360,8 @@ pub struct Room {
     pub created_at_ms: u64,
     /// Who set the topic and when, if known. User number 0 is an administrator.
     pub topic_set: Option<(UserId, u64)>,
+    /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
+    pub topic_seq: u64,
     pub space: HistorySpace,
 }
 

@@ -318,7 +318,9 @@ pub(super) fn print(
     let (at, conversation) = (talk::rfc3339(run.at_ms), run.conversation.to_string());
     for (offset, body) in (0..).zip(&run.bodies) {
         let note = note_of(body);
-        if note.is_some() && !json {
+        // An edit or a reaction that was undone, or that the user may not see, is no news.
+        let is_void = body.is_deleted() && body.is_change();
+        if (note.is_some() || is_void) && !json {
             continue;
         }
         let words = body.in_words().filter(|_| !json);

@@ -6,6 +6,7 @@ mod tests;
 
 use crate::chat::event::Event;
 use crate::chat::ids::{ConversationId, DeviceId, UserId};
+use crate::chat::visibility::Subject;
 use crate::limits;
 use crate::wire::presence::PresenceNews;
 use bytes::Bytes;
@@ -43,6 +44,8 @@ pub(crate) struct Posted {
     /// The push, encoded once for all sessions; `None`: the session reads the messages from the
     /// store.
     pub push: Option<Bytes>,
+    /// The oldest message that the push edits or reacts to. The push is only for those who see it.
+    pub oldest_subject: Option<Subject>,
 }
 
 /// One event for a session.

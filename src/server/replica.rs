@@ -4,20 +4,23 @@
 mod poison;
 pub(super) mod quarantine;
 
-use super::history::RecentSends;
+use super::history::{RecentSends, push_subjects};
 use super::hub::{Audience, Hub, Posted, SessionEvent};
 use super::integrity::{Integrity, digest};
 use crate::chat::changes::Applied;
 use crate::chat::command::Command;
 use crate::chat::event::Event;
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use crate::chat::message::Run;
 use crate::chat::shards::Slots;
 use crate::chat::state::{FORMAT, State};
+use crate::chat::visibility::Visibility;
 use crate::chat::write::Write;
 use crate::raft::{Committed, Machine};
 use crate::store::record::{Checkpoint, Row, Table};
 use crate::store::{Store, StoreError, shards};
 use crate::tls::NodeKeys;
+use crate::wire::message::ServerMsg;
 use crate::wire::{client, log, stored};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -174,6 +177,7 @@ impl Replica {
             Some((conversation, client::encode_push(&row.value)))
         });
         attach_pushes(&mut notes, &pushes.collect());
+        let with_subjects = with_subjects(&writes);
         self.checkpoint.applied = Some(entry.id);
         self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);
         if let Some(membership) = &entry.membership {
@@ -185,7 +189,31 @@ impl Replica {
         }
         // Filtered after hashing, because the hash must be the same on all servers.
         shards::keep(kept, &mut writes, &mut rows);
-        Ok(AppliedEntry { index, writes, rows, notes, linked })
+        Ok(AppliedEntry { index, writes, rows, notes, with_subjects, linked })
+    }
+
+    /// Hides the edits and reactions that nobody may see in the pushes of a committed entry, and
+    /// notes who may see the others. Done once here, so that a reaction costs no read per member.
+    async fn redact_pushes(
+        &self,
+        index: u64,
+        notes: &mut [(Audience, SessionEvent)],
+        mut with_subjects: BTreeMap<ConversationId, Vec<Run>>,
+    ) {
+        for (_, note) in notes {
+            let SessionEvent::Posted(posted) = note else { continue };
+            let Some(mut runs) = with_subjects.remove(&posted.conversation) else { continue };
+            let recent = self.reader.recent_sends();
+            let subjects = push_subjects(&*self.store, recent, posted.conversation, &runs).await;
+            let Some(subjects) = subjects else {
+                posted.push = None;
+                continue;
+            };
+            posted.oldest_subject = subjects.values().min().copied();
+            if Visibility::All.redact(&mut runs, &subjects) {
+                posted.push = Some(client::encode_server(&ServerMsg::Push { runs, index }));
+            }
+        }
     }
 }
 
@@ -202,6 +230,8 @@ struct AppliedEntry {
     writes: Vec<Write>,
     rows: Vec<Row>,
     notes: Vec<(Audience, SessionEvent)>,
+    /// The new messages of the conversations that got an edit or a reaction.
+    with_subjects: BTreeMap<ConversationId, Vec<Run>>,
     /// The entry concerns another cluster.
     linked: bool,
 }
@@ -212,7 +242,7 @@ impl Machine for Replica {
         let begin = Instant::now();
         let integrity = Arc::clone(&self.reader.integrity);
         for entry in &entries {
-            let step = match integrity.guard(entry.id.index, || self.step(entry)) {
+            let mut step = match integrity.guard(entry.id.index, || self.step(entry)) {
                 Ok(step) => step,
                 Err(error) => {
                     let rest = Box::pin(self.without_poison(entry, error)).await?;
@@ -220,6 +250,9 @@ impl Machine for Replica {
                 }
             };
             self.store.commit(self.checkpoint.clone(), step.writes, step.rows).await?;
+            if !step.with_subjects.is_empty() {
+                Box::pin(self.redact_pushes(step.index, &mut step.notes, step.with_subjects)).await;
+            }
             self.hub.publish(step.index, step.notes);
             if digest::is_marked(&entry.items) {
                 digest::capture(&self.reader, &*self.store, self.checkpoint.hash).await;
@@ -365,12 +398,13 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
             Event::Posted { conversation, runs } => SessionEvent::Posted(Posted {
                 conversation,
                 first_seq: runs.first().map_or(0, |run| run.first_seq),
-                last_seq: runs.last().map_or(0, crate::chat::message::Run::last_seq),
+                last_seq: runs.last().map_or(0, Run::last_seq),
                 // In a copy of a room, the client learns the seqs of its own messages from the
                 // push.
                 only: only_device(runs.iter().map(|run| run.device))
                     .filter(|_| !state.is_copy(conversation)),
                 push: None,
+                oldest_subject: None,
             }),
             event => SessionEvent::Event(event),
         };
@@ -381,6 +415,16 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
 fn only_device(mut devices: impl Iterator<Item = DeviceId>) -> Option<DeviceId> {
     let first = devices.next()?;
     devices.all(|device| device == first).then_some(first)
+}
+
+fn with_subjects(writes: &[Write]) -> BTreeMap<ConversationId, Vec<Run>> {
+    let changed = writes.iter().filter_map(|write| match write {
+        Write::History { conversation, runs } if runs.iter().any(Run::has_subjects) => {
+            Some((*conversation, runs.clone()))
+        }
+        _ => None,
+    });
+    changed.collect()
 }
 
 fn attach_pushes(notes: &mut [(Audience, SessionEvent)], pushes: &BTreeMap<ConversationId, Bytes>) {

@@ -2,7 +2,7 @@
 
 use super::{WireError, convert, pb, stored};
 use crate::chat::ids::UserId;
-use crate::chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use crate::chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use crate::chat::search::Pattern;
 use bytes::{Buf, Bytes};
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -126,6 +126,30 @@ impl Probe {
     }
 }
 
+/// False if an encoded `Runs` has neither an edit nor a reaction.
+#[must_use]
+pub(crate) fn may_have_subjects(runs: &[u8]) -> bool {
+    let is_kind = |kind| kind == u64::from(KIND_EDIT) || kind == u64::from(KIND_REACTION);
+    has_kind(runs, &[field::RUNS, field::BODIES], &is_kind) != Some(false)
+}
+
+/// Whether a body at the end of this path of fields has such a kind; `None` if it is unreadable.
+fn has_kind(mut message: &[u8], path: &[u32], is_kind: &impl Fn(u64) -> bool) -> Option<bool> {
+    while message.has_remaining() {
+        let is_found = match (next(&mut message)?, path.split_first()) {
+            ((number, Value::Bytes(inner)), Some((wanted, rest))) if number == *wanted => {
+                has_kind(inner, rest, is_kind)?
+            }
+            ((field::KIND, Value::Number(kind)), None) => is_kind(kind),
+            _ => false,
+        };
+        if is_found {
+            return Some(true);
+        }
+    }
+    Some(false)
+}
+
 /// Whether the body is a text, or the new text of the message that it refers to.
 fn is_text(kind: u64, refers: bool) -> bool {
     kind == u64::from(KIND_TEXT) || (kind == u64::from(KIND_EDIT) && refers)
@@ -180,6 +204,8 @@ mod tests {
                 body.data = Bytes::from_static(WORDS[rng.random_range(0..WORDS.len())].as_bytes());
             }
             let value = encode_runs(&runs, 7);
+            let has_edit = runs.iter().flat_map(|run| &run.bodies).any(|b| b.kind == KIND_EDIT);
+            assert_eq!(may_have_subjects(&value), has_edit);
             let sender = rng.random_bool(0.5).then(|| runs[rng.random_range(0..runs.len())].sender);
             let words = [WORDS[rng.random_range(0..WORDS.len() - 1)].to_owned()];
             let words = if rng.random_bool(0.8) { &words[..] } else { &[] };

@@ -2,6 +2,7 @@
 
 use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
 use crate::links::linked;
+use crate::rooms::create;
 use rustchat::chat::ids::DeviceId;
 use rustchat::chat::message::Body;
 use rustchat::wire::message::ServerMsg;
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 over_every_store! {
     a_deleted_text_leaves_no_copy_although_servers_die,
+    topics_and_messages_of_an_archived_room_are_deleted,
 }
 
 const SOON: Duration = Duration::from_secs(20);
@@ -76,6 +78,41 @@ fn a_deleted_text_leaves_no_copy_although_servers_die(stores: Stores) {
     let backup = std::fs::read(&file).unwrap();
     let contains = |text: &str| backup.windows(text.len()).any(|part| part == text.as_bytes());
     assert!(contains("hello") && !contains(SECRET));
+    has_no_secret(&mut cluster);
+}
+
+/// The room's history as this person may read it, in JSON.
+#[track_caller]
+pub(crate) fn export(person: &Person, room: &str) -> String {
+    ends(&person.command("export", &[room, "--format", "json"]), 0)
+}
+
+/// The ID of the note that has set this topic.
+#[track_caller]
+fn topic_note(person: &Person, room: &str, topic: &str) -> String {
+    let exported = export(person, room);
+    let line = exported.lines().find(|line| line.contains(&format!("topic {topic}"))).unwrap();
+    let note: Value = serde_json::from_str(line).unwrap();
+    note["id"].as_str().unwrap().to_owned()
+}
+
+fn topics_and_messages_of_an_archived_room_are_deleted(stores: Stores) {
+    let mut cluster = stores.start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    alice.register();
+    create(&cluster, &["ops", "--owner", "alice"]);
+    create(&cluster, &["dev", "--owner", "alice"]);
+    let said = alice.send("#ops", &["the secret word", "hello"]);
+    cluster.done(&["rooms", "set", "ops", "--topic", "a secret topic"]);
+    cluster.done(&["rooms", "set", "ops", "--topic", "deploys"]);
+    cluster.done(&["rooms", "archive", "ops"]);
+    for id in [said[0].id.clone(), topic_note(&alice, "#ops", "a secret topic")] {
+        let refused = ends(&alice.run(&["--send", "#dev", "--delete", &id], &[]), 5);
+        assert!(refused.contains("no such message"), "{refused}");
+        change(&alice, "#ops", &["--delete", &id], &[]);
+    }
+    assert!(!export(&alice, "#ops").contains(SECRET));
     has_no_secret(&mut cluster);
 }
 
@@ -153,5 +190,33 @@ fn a_text_is_deleted_in_the_other_cluster_too() {
     let (out, err) = texts(&bob.run(&["--tail", "--count", "2"], &[]));
     assert!(out.contains("the end") && !out.contains(SECRET), "{out}{err}");
     has_no_secret(&mut west);
+    has_no_secret(&mut east);
+}
+
+#[test]
+fn another_cluster_gets_no_edit_of_an_earlier_message_and_follows_deleted_topics() {
+    let (west, mut east) = linked(Stores::Embedded);
+    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    alice.register();
+    bob.register();
+    create(&west, &["board", "--private", "--owner", "alice"]);
+    let earlier = alice.send("#board", &["the secret word"]);
+    wait_until(SOON, "the east is invited", || {
+        let output = west.rustchat(&["rooms", "role", "board", "*@east", "member"]);
+        output.status.success().then_some(())
+    });
+    wait_until(SOON, "bob joins", || {
+        bob.run(&["--send", "#board@west"], &[]).status.success().then_some(())
+    });
+    let later = alice.send("#board", &["helo"]);
+    west.done(&["rooms", "set", "board", "--topic", "a secret topic"]);
+    west.done(&["rooms", "set", "board", "--topic", "pay"]);
+    change(&alice, "#board", &["--delete", &topic_note(&alice, "#board", "a secret topic")], &[]);
+    change(&alice, "#board", &["--edit", &earlier[0].id], &["a better secret"]);
+    change(&alice, "#board", &["--edit", &later[0].id], &["hello"]);
+    let seen = wait_until(SOON, "the last edit arrives", || {
+        Some(export(&bob, "#board@west")).filter(|seen| seen.contains("hello"))
+    });
+    assert!(seen.contains("topic pay") && !seen.contains(SECRET), "{seen}");
     has_no_secret(&mut east);
 }

@@ -9,12 +9,14 @@ use crate::chat::ids::{ChangeId, ConversationId, DeviceId, MessageId, UserId};
 use crate::chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
+use crate::chat::note::Note;
 use crate::chat::refusal::Refusal;
 use crate::chat::state::State as Chat;
 use crate::chat::text::printable_json;
+use crate::chat::visibility::Visibility;
 use crate::clock::rfc3339;
 use crate::server::context::ServerContext;
-use crate::server::history::is_lost;
+use crate::server::history::{HistoryError, is_lost};
 use crate::wire::stored;
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, VecDeque};
@@ -63,7 +65,8 @@ impl<'a> Scan<'a> {
         let Some(&(id, from, last)) = next else { return Ok(None) };
         let from = from.max(self.ctx.setup.state.read(|r| r.state.removed_upto(id)) + 1);
         let to = last.min(from.saturating_add(BATCH - 1));
-        let runs = if from <= to { runs(self.ctx, id, from, to).await? } else { Vec::new() };
+        let runs = if from <= to { runs(self.ctx, id, from, to).await } else { Ok(Vec::new()) };
+        let runs = runs.map_err(|why| unreadable(&why))?;
         self.is_incomplete |= runs.iter().any(is_lost);
         let reached = runs.last().map_or(to, Run::last_seq);
         self.left.pop_front();
@@ -81,6 +84,10 @@ impl<'a> Scan<'a> {
     }
 }
 
+fn unreadable(why: &HistoryError) -> AdminError {
+    AdminError::unavailable(format!("the history cannot be read: {why}"))
+}
+
 fn place(id: ConversationId, seq: u64) -> String {
     format!("{id}-{seq}")
 }
@@ -91,13 +98,10 @@ async fn runs(
     id: ConversationId,
     from: u64,
     to: u64,
-) -> Result<Vec<Run>, AdminError> {
-    let failed =
-        |why: String| AdminError::unavailable(format!("the history cannot be read: {why}"));
-    let values = ctx.history.page(id, from, to, READ_BYTES).await;
+) -> Result<Vec<Run>, HistoryError> {
     let mut all = Vec::new();
-    for (_, value) in values.map_err(|why| failed(why.to_string()))? {
-        let (runs, _) = stored::decode_runs(value).map_err(|why| failed(why.to_string()))?;
+    for (_, value) in ctx.history.page(id, from, to, READ_BYTES).await? {
+        let (runs, _) = stored::decode_runs(value)?;
         for run in runs.iter().filter(|run| run.first_seq <= to && run.last_seq() >= from) {
             let first = run.first_seq.max(from);
             all.push(run.part((first - run.first_seq) as usize, (to + 1 - first) as usize));
@@ -117,7 +121,9 @@ pub(super) async fn export(
         json!({ "incomplete": incomplete, "messages": messages, "next": next, "text": text })
     };
     let (mut scan, mut messages, mut bytes) = (Scan::new(ctx, user, after)?, Vec::new(), 0);
-    while let Some((id, runs)) = scan.read().await? {
+    while let Some((id, mut runs)) = scan.read().await? {
+        let subjects = ctx.history.subjects(Visibility::All, id, runs.clone()).await;
+        Visibility::All.redact(&mut runs, &subjects.map_err(|why| unreadable(&why))?);
         let is_direct = ctx.setup.state.read(|r| r.state.conversation(id).is_some());
         for run in runs.iter().filter(|run| is_direct || run.sender == user) {
             for (offset, body) in (0..).zip(&run.bodies) {
@@ -178,7 +184,7 @@ pub(super) async fn erase(
     current.map_err(|_| AdminError::unavailable("no majority answered in time"))?;
     let (mut scan, mut deleted, mut kept_in) = (Scan::new(ctx, user, after)?, 0, BTreeSet::new());
     while let Some((conversation, runs)) = scan.read().await? {
-        let messages = erasable(&runs, user);
+        let messages = ctx.setup.state.read(|r| erasable(&r.state, &runs, user));
         if messages.is_empty() {
             continue;
         }
@@ -204,9 +210,17 @@ pub(super) async fn erase(
     }))
 }
 
-/// The user's messages, edits and reactions that still have their content. Notes come from no device.
-fn erasable(runs: &[Run], user: UserId) -> Vec<MessageId> {
-    let own = runs.iter().filter(|run| run.sender == user && run.group == 0);
-    let bodies = own.flat_map(|run| (0..).map(|offset| run.id(offset)).zip(&run.bodies));
-    bodies.filter(|(_, body)| body.has_content()).map(|(id, _)| id).collect()
+/// The user's messages, edits and reactions that still have their content, and their notes with a
+/// topic or a reason.
+fn erasable(chat: &Chat, runs: &[Run], user: UserId) -> Vec<MessageId> {
+    let mut ids = Vec::new();
+    for run in runs.iter().filter(|run| run.sender == user) {
+        for (id, body) in (0..).map(|offset| run.id(offset)).zip(&run.bodies) {
+            let is_note = chat.is_deletable_note(run.conversation, id) && Note::has_free_text(body);
+            if is_note || (run.group == 0 && body.has_content()) {
+                ids.push(id);
+            }
+        }
+    }
+    ids
 }

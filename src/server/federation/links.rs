@@ -79,7 +79,7 @@ impl LocalCluster for ServerContext {
         from: u64,
         max_bytes: usize,
     ) -> Option<Vec<(u64, Bytes)>> {
-        let page = self.store.exports(link, from, max_bytes).await;
+        let page = self.history.visible_exports(link, from, max_bytes).await;
         page.inspect_err(|error| tracing::error!(%error, "exports could not be read")).ok()
     }
 

@@ -1,20 +1,25 @@
 //! Reads the whole history: this server's slots from the local store, the others from their
 //! holders. Edits need no such reader, because every server stores all of them.
 
+mod exports;
 mod holders;
+mod locator;
 mod pages;
 mod recent_sends;
 mod serving;
+mod visible;
 
+pub(crate) use locator::Locator;
 pub(crate) use pages::is_lost;
 pub(crate) use recent_sends::RecentSends;
 pub(crate) use serving::serve;
+pub(crate) use visible::push_subjects;
 
 use super::context::ServerContext;
 use super::replica::StateReader;
-use crate::chat::ids::{ConversationId, DeviceId, Group};
+use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::message::Run;
-use crate::chat::shards::{Slot, Slots, range_of, slot_of};
+use crate::chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use crate::chat::write::SentIndex;
 use crate::raft::node::Node;
 use crate::store::{Matches, Store, StoreError};
@@ -99,7 +104,8 @@ impl History {
 
     /// Like [`Store::history`], but the page may end earlier: continue after its last seq. It has
     /// no gaps above the retention bound that this server's state has on return. Stand-ins replace
-    /// messages of which all copies were lost; see [`is_lost`].
+    /// messages of which all copies were lost; see [`is_lost`]. Not for readers: see
+    /// [`History::visible_page`].
     pub(crate) async fn page(
         &self,
         conversation: ConversationId,
@@ -171,8 +177,32 @@ impl History {
         group: Group,
         number: u64,
     ) -> Result<Option<SentIndex>, HistoryError> {
+        self.sent_in(Slots::ALL, (device, group, number)).await
+    }
+
+    /// The seq of a message, if it is in this conversation and not before the seq `from`. Needs only
+    /// the holders of that part.
+    pub(crate) async fn seq_of(
+        &self,
+        conversation: ConversationId,
+        from: u64,
+        id: MessageId,
+    ) -> Result<Option<u64>, HistoryError> {
+        let last = self.state.read(|r| r.state.last_seq(conversation).unwrap_or(0));
+        let slots = ranges((from, last)).map(|(seq, _)| slot_of(conversation, seq)).collect();
+        let sent = self.sent_in(slots, (id.device, id.group, id.number)).await?;
+        let sent = sent.filter(|sent| sent.conversation == conversation);
+        Ok(sent.map(|sent| locator::seq_in(sent, id)).filter(|seq| *seq >= from))
+    }
+
+    /// `None` if the message is in none of these slots.
+    async fn sent_in(
+        &self,
+        slots: Slots,
+        (device, group, number): (DeviceId, Group, u64),
+    ) -> Result<Option<SentIndex>, HistoryError> {
         let holding = self.holding();
-        if holding.held - holding.incomplete == Slots::ALL {
+        if (slots - (holding.held - holding.incomplete)).is_empty() {
             let found = self.store.sent_index(device, group, number).await?;
             if self.holding() == holding {
                 return Ok(found);
@@ -181,16 +211,17 @@ impl History {
         if let Some(found) = self.state.recent_sends().find(device, group, number) {
             return Ok(Some(found));
         }
-        Box::pin(self.sent_anywhere(self.request(Read::Sent(device, group, number)))).await
+        Box::pin(self.sent_anywhere(slots, self.request(Read::Sent(device, group, number)))).await
     }
 
     async fn sent_anywhere(
         &self,
+        slots: Slots,
         request: HistoryRequest,
     ) -> Result<Option<SentIndex>, HistoryError> {
         let HistoryAnswer { mut sent, held: mut covered, .. } = self.read_here(&request).await?;
         let mut answers = self.holders()?.ask_all(&request);
-        while sent.is_none() && covered != Slots::ALL {
+        while sent.is_none() && !(slots - covered).is_empty() {
             if let Some(answer) = answers.next().await.ok_or(HistoryError::NoHolder)? {
                 covered |= answer.held;
                 sent = answer.sent;

@@ -12,6 +12,7 @@ fn posted(seq: u64, push: usize) -> Vec<(Audience, SessionEvent)> {
         last_seq: seq,
         only: Some(DeviceId([9; 16])),
         push: Some(Bytes::from(vec![0; push])),
+        oldest_subject: None,
     });
     vec![(Audience::Users(vec![USER].into()), note)]
 }

@@ -1,15 +1,15 @@
 //! Answers the translator's queries from the history, within what the user may read. Times and log
 //! indexes are found by binary search, because histories are keyed by seq.
 
-use crate::chat::ids::{ConversationId, MessageId, UserId};
+use crate::chat::ids::{ConversationId, UserId};
 use crate::chat::message::Run;
 use crate::chat::note::Note;
 use crate::chat::state::Listed;
+use crate::chat::visibility::Visibility;
 use crate::irc::query::{Anchor, Query, QueryResult, Selection};
 use crate::limits;
 use crate::server::history::{History, HistoryError};
 use crate::server::replica::StateReader;
-use crate::server::search::readable_from;
 use crate::store::StoreError;
 use crate::wire::{client, stored};
 use std::ops::Bound;
@@ -43,13 +43,14 @@ async fn read(
     query: Query,
 ) -> Result<QueryResult, HistoryError> {
     let readable = |id| {
-        let (first, last) = state.read(|r| match readable_from(&r.state, user, id) {
-            Ok(first) => {
-                (first.max(r.state.removed_upto(id) + 1), r.state.last_seq(id).unwrap_or(0))
+        state.read(|r| match r.state.visibility(user, id) {
+            Ok(visibility) => {
+                let first = visibility.first_seq().max(r.state.removed_upto(id) + 1);
+                let last = r.state.last_seq(id).unwrap_or(0);
+                Readable { history, id, visibility, first, last }
             }
-            Err(_) => (1, 0),
-        });
-        Readable { history, id, first, last }
+            Err(_) => Readable { history, id, visibility: Visibility::All, first: 1, last: 0 },
+        })
     };
     let mut answer = QueryResult::default();
     match query {
@@ -94,7 +95,7 @@ async fn own_note(
     let (name, removed, last) = state.read(|r| {
         (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0))
     });
-    let all = Readable { history, id, first: removed + 1, last };
+    let all = Readable { history, id, visibility: Visibility::All, first: removed + 1, last };
     let recent = all.messages(last.saturating_sub(NOTE_SEQS), last).await?;
     Ok(recent.into_iter().rfind(|run| match run.bodies.first().and_then(Note::of) {
         Some(Note::Left) => run.sender == user,
@@ -107,6 +108,7 @@ async fn own_note(
 struct Readable<'a> {
     history: &'a History,
     id: ConversationId,
+    visibility: Visibility,
     first: u64,
     last: u64,
 }
@@ -118,16 +120,25 @@ enum Direction {
 }
 
 impl Readable<'_> {
-    /// The first stored runs in a range, each with its log index.
-    async fn runs(&self, from: u64, to: u64) -> Result<Vec<(Run, u64)>, HistoryError> {
+    /// The first stored runs in a range.
+    async fn runs(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
+        let page =
+            self.history.visible_page(self.visibility, self.id, (from, to), limits::PAGE_BYTES);
         let mut all = Vec::new();
-        for (_, value) in self.history.page(self.id, from, to, limits::PAGE_BYTES).await? {
-            let (runs, index) = stored::decode_runs(value)?;
-            all.extend(
-                runs.into_iter().filter_map(|run| Some((client::cut(run, from, to)?, index))),
-            );
+        for (_, value) in page.await? {
+            let (runs, _) = stored::decode_runs(value)?;
+            all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
         }
         Ok(all)
+    }
+
+    /// The commit time and the log index of a message, if it is stored.
+    async fn time_and_index(&self, seq: u64) -> Result<Option<(u64, u64)>, HistoryError> {
+        let page = self.history.page(self.id, seq, seq, 1).await?;
+        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
+        let (runs, index) = stored::decode_runs(value)?;
+        let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
+        Ok(run.map(|run| (run.at_ms, index)))
     }
 
     /// The messages in a range, each as a run of its own.
@@ -135,9 +146,9 @@ impl Readable<'_> {
         let (mut from, to, mut messages) = (from.max(self.first), to.min(self.last), Vec::new());
         while from <= to {
             let runs = self.runs(from, to).await?;
-            let Some((last, _)) = runs.last() else { break };
+            let Some(last) = runs.last() else { break };
             from = last.last_seq() + 1;
-            for (run, _) in &runs {
+            for run in &runs {
                 messages.extend((0..run.bodies.len()).map(|offset| run.part(offset, 1)));
             }
         }
@@ -151,8 +162,8 @@ impl Readable<'_> {
         let (mut low, mut high, mut probe) = (self.first - 1, self.last, self.last);
         while low < high {
             // A message that is not in the store yet counts as too late.
-            match self.runs(probe, probe).await?.first() {
-                Some((run, index)) if is_early(run.at_ms, *index) => low = probe,
+            match self.time_and_index(probe).await? {
+                Some((at_ms, index)) if is_early(at_ms, index) => low = probe,
                 _ => high = probe - 1,
             }
             probe = (low + high).div_ceil(2).max(high.saturating_sub(self.last - high));
@@ -169,10 +180,8 @@ impl Readable<'_> {
                 let before = self.last_where(|at_ms, _| at_ms < time).await?;
                 Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
             }
-            Anchor::Message(MessageId { device, group, number, .. }) => {
-                let found = self.history.sent_index(device, group, number).await?;
-                let found = found.filter(|row| row.conversation == self.id);
-                let seq = found.map(|row| row.first_seq + number.saturating_sub(row.first_number));
+            Anchor::Message(id) => {
+                let seq = self.history.seq_of(self.id, 1, id).await?;
                 seq.map(|seq| (seq.saturating_sub(1), seq + 1))
             }
         })

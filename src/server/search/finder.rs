@@ -102,7 +102,6 @@ impl Finder {
         let Ok(first) = self.state.read(|r| kept_from(&r.state, user, id)) else {
             return Ok(true);
         };
-        let first = first.max(1);
         if cursor.is_ordered && at_ms < self.order.after_ms {
             return Ok(true);
         }
@@ -155,7 +154,8 @@ impl Finder {
         Ok(low.saturating_sub(1))
     }
 
-    /// Adds results of a conversation in which the user may read the messages from `first` on.
+    /// Adds results of a conversation in which the user may read the messages from `first` on. An
+    /// edit is found as its message, so that message's seq decides.
     fn add(&mut self, found: Vec<Run>, first: u64) {
         let times = self.order.after_ms..self.order.before_ms;
         let key = |run: &Run| (run.conversation, run.first_seq);
@@ -231,20 +231,5 @@ fn cursor(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCu
 
 /// Seq of the first message that a user may read, and that retention has not removed.
 fn kept_from(state: &State, user: UserId, id: ConversationId) -> Result<u64, Refusal> {
-    Ok(readable_from(state, user, id)?.max(state.removed_upto(id) + 1))
-}
-
-/// Seq of the first message of a conversation that a user may read.
-pub(in crate::server) fn readable_from(
-    state: &State,
-    user: UserId,
-    id: ConversationId,
-) -> Result<u64, Refusal> {
-    match state.listed(user, id) {
-        Some(Listed::Direct(direct)) if direct.row.members.binary_search(&user).is_ok() => Ok(1),
-        Some(Listed::Room(own)) if own.member.role.is_present() => Ok(own.member.visible_from),
-        Some(_) => Err(Refusal::NotMember),
-        None if state.room(id).is_some_and(|room| !room.row.private) => Err(Refusal::NotMember),
-        None => Err(Refusal::NoSuchConversation),
-    }
+    Ok(state.visibility(user, id)?.first_seq().max(state.removed_upto(id) + 1))
 }

@@ -4,7 +4,7 @@
 mod finder;
 mod reader;
 
-pub(in crate::server) use finder::{Finder, readable_from};
+pub(in crate::server) use finder::Finder;
 pub(in crate::server) use reader::Reader;
 
 use super::history::History;

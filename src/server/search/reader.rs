@@ -85,11 +85,7 @@ impl Reader {
         conversation: ConversationId,
         id: MessageId,
     ) -> Result<Option<Run>, HistoryError> {
-        let place = self.history.sent_index(id.device, id.group, id.number).await?;
-        let Some(place) = place.filter(|place| place.conversation == conversation) else {
-            return Ok(None);
-        };
-        let seq = place.first_seq + (id.number - place.first_number);
+        let Some(seq) = self.history.seq_of(conversation, 1, id).await? else { return Ok(None) };
         let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
         Ok(self.history.message(conversation, seq).await?.filter(is_text))
     }

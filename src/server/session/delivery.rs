@@ -5,6 +5,7 @@
 use crate::chat::ids::{ConversationId, DeviceId, UserId};
 use crate::chat::rooms::ListedRoom;
 use crate::chat::state::{ConversationState, Listed, State};
+use crate::chat::visibility::Visibility;
 use crate::chat::write::{Kind, RoomRole};
 use crate::limits;
 use crate::server::hub::Posted;
@@ -22,6 +23,20 @@ struct Position {
     last: u64,
     /// Up to this seq the device's own messages are pushed too: the client may lack them.
     echo: u64,
+    visibility: Visibility,
+}
+
+impl Position {
+    const fn new(sent: u64, last: u64, echo: u64) -> Self {
+        Self { sent, last, echo, visibility: Visibility::All }
+    }
+
+    /// Skips what a member may not see. They may have left and joined again without this session
+    /// noticing.
+    fn restrict(&mut self, listed: ListedRoom<'_>) {
+        self.visibility = Listed::Room(listed).visibility();
+        self.sent = self.sent.max(self.visibility.first_seq() - 1);
+    }
 }
 
 /// A page to read from the store: seqs `from..=to`.
@@ -32,6 +47,7 @@ pub(crate) struct PageRequest {
     pub to: u64,
     /// Above this seq, values with messages of this device only are left out.
     pub own: (DeviceId, u64),
+    pub visibility: Visibility,
 }
 
 /// The listing of the user's conversations, a frame at a time.
@@ -156,20 +172,19 @@ impl Delivery {
             _ if self.started => member.since.saturating_sub(1),
             _ => member.read.max(recent),
         };
-        let hidden = member.visible_from.saturating_sub(1);
+        let hidden = Listed::Room(listed).visibility().first_seq() - 1;
         self.track(row.id, start.max(hidden), row.last_seq);
         let Some(position) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
         if row.original.is_some() {
             // The client learns the seqs of its own messages from the push.
             position.echo = u64::MAX;
         }
-        // The user may have left and joined again without this session noticing.
-        position.sent = position.sent.max(hidden);
+        position.restrict(listed);
         position.sent + 1
     }
 
     fn track(&mut self, id: ConversationId, have: u64, last: u64) {
-        let fresh = Position { sent: have.min(last), last, echo: last };
+        let fresh = Position::new(have.min(last), last, last);
         let position = self.positions.entry(id).or_insert(fresh);
         position.last = position.last.max(last);
         if position.sent < position.last {
@@ -193,10 +208,8 @@ impl Delivery {
         let first = member.since.saturating_sub(1);
         // Messages since the user joined follow as events.
         let echo = if listed.room.row.original.is_some() { u64::MAX } else { first };
-        let fresh = Position { sent: first, last: first, echo };
-        let position = self.positions.entry(id).or_insert(fresh);
-        // The user may have left and joined again meanwhile.
-        position.sent = position.sent.max(member.visible_from.saturating_sub(1));
+        let position = self.positions.entry(id).or_insert(Position::new(first, first, echo));
+        position.restrict(listed);
         position.last = position.last.max(position.sent);
         Some(position.sent + 1)
     }
@@ -228,7 +241,7 @@ impl Delivery {
         if self.scan.is_some() || self.positions.contains_key(&id) {
             return None;
         }
-        self.positions.insert(id, Position { sent: 0, last: 0, echo: 0 });
+        self.positions.insert(id, Position::new(0, 0, 0));
         Some(info(state, room))
     }
 
@@ -238,7 +251,8 @@ impl Delivery {
         Some(info(state, state.conversation(id)?))
     }
 
-    /// Handles new messages. Returns the push if it directly follows the last one.
+    /// Handles new messages. Returns the push if it directly follows the last one, and the user may
+    /// see all of it.
     pub(super) fn on_posted(&mut self, posted: Posted) -> Option<Bytes> {
         // If the conversation is not listed yet, the listing will find these messages in the state.
         let position = self.positions.get_mut(&posted.conversation)?;
@@ -253,7 +267,8 @@ impl Delivery {
                 position.sent = posted.last_seq;
                 return None;
             }
-            if posted.push.is_some() {
+            let sees_all = posted.oldest_subject.is_none_or(|it| position.visibility.reaches(it));
+            if posted.push.is_some() && sees_all {
                 position.sent = posted.last_seq;
                 return posted.push;
             }
@@ -308,7 +323,8 @@ impl Delivery {
         self.reading = Some(id);
         self.turn = id;
         let own = (self.device, position.echo);
-        Some(PageRequest { conversation: id, from: position.sent + 1, to: position.last, own })
+        let (from, to, visibility) = (position.sent + 1, position.last, position.visibility);
+        Some(PageRequest { conversation: id, from, to, own, visibility })
     }
 
     /// Notes that messages up to `upto` were read. Returns how many of these seqs are to be sent: 0

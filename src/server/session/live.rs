@@ -2,6 +2,7 @@
 //! requests.
 
 use super::delivery::Delivery;
+use super::futile::Change;
 use super::pending_sends::{PendingSends, WindowExceeded, unplaced};
 use super::{Account, Failure, Live, Output, Phase, Query, Session};
 use crate::chat::command::{Advance, Command};
@@ -11,7 +12,6 @@ use crate::chat::name::{EVERYBODY, FullName};
 use crate::chat::refusal::Refusal;
 use crate::chat::state::EDITS_FORMAT;
 use crate::limits;
-use crate::server::search::readable_from;
 use crate::wire::message::{
     Ack, ClientMsg, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, SendRun, ServerMsg,
 };
@@ -22,6 +22,8 @@ use std::time::{Duration, Instant};
 const STORE_RETRY: Duration = Duration::from_millis(20);
 /// Retry delay for reads of history whose holders do not answer.
 const HOLDER_RETRY: Duration = Duration::from_millis(500);
+/// Retry delay for a check of changes that no majority has confirmed.
+const CHECK_RETRY: Duration = Duration::from_millis(500);
 /// Higher message numbers are rejected: no device can have counted that far.
 const LAST_NUMBER: u64 = 1 << 62;
 
@@ -200,10 +202,10 @@ impl Session {
             return self.reject("request numbers start at 1");
         }
         let id = fetch.conversation;
-        match self.setup.state.read(|r| readable_from(&r.state, user, id)) {
+        match self.setup.state.read(|r| r.state.visibility(user, id)) {
             Err(refusal) => self.refuse(fetch.request, refusal, ""),
-            Ok(first) => {
-                let fetch = Fetch { from: fetch.from.max(first), ..fetch };
+            Ok(visibility) => {
+                let fetch = Fetch { from: fetch.from.max(visibility.first_seq()), ..fetch };
                 self.request(fetch.request, Query::History(user, fetch));
             }
         }
@@ -219,9 +221,10 @@ impl Session {
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        match self.setup.state.read(|r| readable_from(&r.state, user, conversation)) {
+        match self.setup.state.read(|r| r.state.visibility(user, conversation)) {
             Err(refusal) => self.refuse(request, refusal, ""),
-            Ok(first) => {
+            Ok(visibility) => {
+                let first = visibility.first_seq();
                 let query = Query::Message { request, conversation, message, user, first };
                 self.request(request, query);
             }
@@ -369,12 +372,29 @@ impl Session {
         }
     }
 
+    pub(super) fn on_futile(&mut self, result: Result<Vec<Change>, Failure>, now: Instant) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        match result {
+            Ok(futile) => live.sends.on_checked(&futile),
+            Err(Failure::NoQuorum) => {
+                live.sends.check_again();
+                live.paused_until = Some(now + CHECK_RETRY);
+            }
+            Err(_) => return self.close_with("this server cannot read its store now"),
+        }
+        self.pump(now);
+    }
+
     /// Submits sends that are due, and acknowledges those with an outcome.
     pub(super) fn pump(&mut self, now: Instant) {
         self.ask_for_outcomes(now);
         let Phase::Live(live) = &mut self.phase else { return };
         if live.paused_until.is_none_or(|at| now >= at) {
             live.paused_until = None;
+            let changes = live.sends.unchecked();
+            if !changes.is_empty() {
+                self.out.push(Output::Ask(Query::Futile(live.account.user, changes)));
+            }
             let commands = live.sends.submissions(now).into_iter().map(Command::Send);
             self.out.extend(commands.map(Output::Submit));
         }

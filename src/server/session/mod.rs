@@ -4,6 +4,7 @@
 mod account;
 mod audit;
 mod delivery;
+mod futile;
 mod live;
 mod login;
 mod output;
@@ -314,6 +315,7 @@ impl Session {
             }
             QueryResult::Page(conversation, result) => self.on_page(conversation, result, now),
             QueryResult::Outcomes(result) => self.on_outcomes(result, now),
+            QueryResult::Futile(result) => self.on_futile(result, now),
             QueryResult::NewPassword { request, keep_devices, result } => {
                 self.on_new_password(request, keep_devices, result, now);
             }

@@ -1,6 +1,7 @@
 //! What a session asks of its driver, and the answers that it gets.
 
 use super::PageRequest;
+use super::futile::Change;
 use crate::chat::command::{Advance, Command};
 use crate::chat::ids::{ConversationId, DeviceId, MessageId, UserId};
 use crate::chat::name::{FullName, UserName};
@@ -95,6 +96,8 @@ pub(crate) enum Query {
     Page(PageRequest),
     /// The outcomes of a device's messages `from..=to`.
     Outcomes { device: DeviceId, from: u64, to: u64 },
+    /// Which of this user's changes would have no effect.
+    Futile(UserId, Vec<Change>),
     /// A page of history for this user. Answered with [`QueryResult::Request`].
     History(UserId, Fetch),
     /// One message of a conversation. Answered with [`QueryResult::Request`].
@@ -194,6 +197,8 @@ pub(crate) enum QueryResult {
     /// To `Outcomes`: the outcomes in order, the last number they cover (below `from`: none), and
     /// the applied index.
     Outcomes(Result<(Vec<OutcomeRun>, u64, u64), Failure>),
+    /// To `Futile`: those changes, in order.
+    Futile(Result<Vec<Change>, Failure>),
     /// To `History`, `Message`, `Certify`, `IrcAccess` and `Lookup`: the encoded message to send.
     Request(Bytes),
     /// To `History` and `Message`: no server that holds the messages answers.

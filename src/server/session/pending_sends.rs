@@ -2,9 +2,11 @@
 //! applied them, submits them again if they seem lost, and acknowledges them in order. Submitting
 //! again is safe, because apply detects repeats. Sans-IO.
 
+use super::futile::{Change, void};
 use crate::chat::command::Send;
 use crate::chat::event::Outcome;
 use crate::chat::ids::DeviceId;
+use crate::chat::message::Body;
 use crate::chat::write::{Sent, Unplaced};
 use crate::limits;
 use crate::wire::message::{Ack, OutcomeRun, SendRun};
@@ -28,9 +30,18 @@ const ANSWERS: usize = 2 * limits::WINDOW_MESSAGES as usize;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct WindowExceeded;
 
+/// The check whether the changes in a send have an effect. It is submitted only afterwards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Check {
+    Due,
+    Running,
+    Done,
+}
+
 #[derive(Clone, Debug)]
 struct PendingSend {
     send: Send,
+    check: Check,
     /// Submitted to Raft, and not known to be lost.
     submitted: bool,
 }
@@ -86,6 +97,7 @@ pub(super) struct PendingSends {
     known: u64,
     answers: VecDeque<PendingAck>,
     asked: bool,
+    is_checking: bool,
     upto: u64,
     index: u64,
     expected: Option<u64>,
@@ -109,6 +121,7 @@ impl PendingSends {
             known,
             answers: VecDeque::new(),
             asked: false,
+            is_checking: false,
             upto: 0,
             index: 0,
             expected: None,
@@ -169,9 +182,10 @@ impl PendingSends {
                 continue;
             }
             let room = self.pending.range(number..).next().map_or(u64::MAX, |(n, _)| n - number);
-            let rest =
-                bodies.split_off(bodies.len().min(usize::try_from(room).unwrap_or(usize::MAX)));
+            let room = usize::try_from(room).unwrap_or(usize::MAX);
+            let rest = bodies.split_off(independent(self.device, number, &bodies).min(room));
             let count = bodies.len() as u64;
+            let check = if bodies.iter().any(Body::is_change) { Check::Due } else { Check::Done };
             self.insert(PendingSend {
                 send: Send {
                     device: self.device,
@@ -182,6 +196,7 @@ impl PendingSends {
                     to: run.to,
                     bodies,
                 },
+                check,
                 submitted: false,
             });
             bodies = rest;
@@ -211,6 +226,47 @@ impl PendingSends {
         Some(pending)
     }
 
+    /// Takes the changes to check now, unless a check is running. A change of one of the device's
+    /// own messages waits for that message's outcome.
+    pub(super) fn unchecked(&mut self) -> Vec<Change> {
+        let mut all = Vec::new();
+        if self.is_checking {
+            return all;
+        }
+        for pending in self.pending.values_mut().filter(|p| p.check == Check::Due) {
+            let open = self.known + 1..pending.send.first_number;
+            let is_open =
+                |it: Change| it.message.device == self.device && open.contains(&it.message.number);
+            if Change::all_in(&pending.send).any(is_open) {
+                break;
+            }
+            pending.check = Check::Running;
+            all.extend(Change::all_in(&pending.send));
+        }
+        self.is_checking = !all.is_empty();
+        all
+    }
+
+    /// Ends the running check. The `futile` changes, which are in order, will be refused.
+    pub(super) fn on_checked(&mut self, futile: &[Change]) {
+        self.is_checking = false;
+        for pending in self.pending.values_mut().filter(|p| p.check == Check::Running) {
+            pending.check = Check::Done;
+            for (body, number) in pending.send.bodies.iter_mut().zip(pending.send.first_number..) {
+                if futile.binary_search_by_key(&number, |change| change.number).is_ok() {
+                    void(body);
+                }
+            }
+        }
+    }
+
+    /// Ends the running check without a result.
+    pub(super) fn check_again(&mut self) {
+        self.is_checking = false;
+        let running = self.pending.values_mut().filter(|p| p.check == Check::Running);
+        running.for_each(|p| p.check = Check::Due);
+    }
+
     /// Takes the commands to submit now, in order.
     pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
         if !self.pending.is_empty() && now >= self.moved + self.time_limit {
@@ -219,7 +275,8 @@ impl PendingSends {
             self.time_limit = (self.time_limit * 2).min(RESUBMIT_MAX);
         }
         let confirmed = self.confirmed;
-        let waiting = self.pending.values_mut().filter(|p| !p.submitted);
+        let checked = self.pending.values_mut().take_while(|p| p.check == Check::Done);
+        let waiting = checked.filter(|p| !p.submitted);
         let submit = waiting.map(|p| {
             p.submitted = true;
             Send { confirmed, ..p.send.clone() }
@@ -327,7 +384,9 @@ impl PendingSends {
         for (number, bodies) in [(first, bodies), (to + 1, tail)] {
             if !bodies.is_empty() {
                 let send = Send { first_number: number, bodies, ..pending.send.clone() };
-                self.insert(PendingSend { send, submitted: pending.submitted });
+                let has_changes = send.bodies.iter().any(Body::is_change);
+                let check = if has_changes { pending.check } else { Check::Done };
+                self.insert(PendingSend { send, check, submitted: pending.submitted });
             }
         }
     }
@@ -401,6 +460,15 @@ impl PendingSends {
     pub(super) fn is_idle(&self) -> bool {
         self.pending.is_empty() && self.answers.is_empty()
     }
+}
+
+/// The number of bodies before the first that changes an earlier one of them.
+fn independent(device: DeviceId, first_number: u64, bodies: &[Body]) -> usize {
+    let depends = |(body, number): (&Body, u64)| {
+        let own = body.changed().filter(|id| id.device == device);
+        own.is_some_and(|id| (first_number..number).contains(&id.number))
+    };
+    bodies.iter().zip(first_number..).position(depends).unwrap_or(bodies.len())
 }
 
 /// The last message number of a run.

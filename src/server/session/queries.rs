@@ -1,8 +1,9 @@
 //! Answers the queries of sessions: password checks, quorum reads and pages of history.
 
+use super::futile::{Change, futile};
 use super::{Failure, PageRequest, PasswordChange, Query, QueryResult, Verified};
 use crate::chat::event::Outcome;
-use crate::chat::ids::{ConversationId, DeviceId, MessageId, UserId};
+use crate::chat::ids::{ConversationId, DeviceId, UserId};
 use crate::chat::message::Run;
 use crate::chat::name::UserName;
 use crate::chat::refusal::Refusal;
@@ -14,7 +15,6 @@ use crate::server::federation::links::{self, LookupError};
 use crate::server::history::{History, HistoryError};
 use crate::server::placement::Destination;
 use crate::server::replica::StateReader;
-use crate::server::search::readable_from;
 use crate::server::session::{self};
 use crate::server::status;
 use crate::wire::message::{ChangePassword, DeviceCertificate, Fetch, OutcomeRun, ServerMsg};
@@ -59,12 +59,16 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
             let outcomes = outcomes(&ctx.history, state, device, from, to).await;
             QueryResult::Outcomes(outcomes.map_err(failed))
         }
+        Query::Futile(user, changes) => {
+            // Boxed, because it would enlarge every query of every session.
+            QueryResult::Futile(Box::pin(surely_futile(&ctx, user, &changes)).await)
+        }
         Query::History(user, fetch) => requested(fetch.request, fetched(&ctx, user, fetch).await),
         Query::Message { request, conversation, message, user, first } => {
-            let found = seq_of(&ctx, conversation, message).await;
+            let found = ctx.history.seq_of(conversation, first, message).await;
             let removed = ctx.setup.state.read(|r| r.state.removed_upto(conversation));
             let answer = match found {
-                Ok(Some(seq)) if seq >= first && seq > removed => {
+                Ok(Some(seq)) if seq > removed => {
                     let (from, to, current) = (seq, seq, false);
                     fetched(&ctx, user, Fetch { request, conversation, from, to, current }).await
                 }
@@ -93,6 +97,20 @@ fn failed(error: HistoryError) -> Failure {
     let HistoryError::Store(error) = error else { return Failure::NoHolder };
     tracing::error!(%error, "the store could not be read for a client");
     Failure::Failed
+}
+
+/// Changes that seem futile are checked again after a quorum read: this replica may be behind.
+async fn surely_futile(
+    ctx: &ServerContext,
+    user: UserId,
+    changes: &[Change],
+) -> Result<Vec<Change>, Failure> {
+    let (history, state) = (&ctx.history, &ctx.setup.state);
+    let suspects = futile(history, state, user, changes).await.map_err(failed)?;
+    if !suspects.is_empty() {
+        barrier(ctx).await?;
+    }
+    futile(history, state, user, &suspects).await.map_err(failed)
 }
 
 /// The result of a client's request for history.
@@ -282,8 +300,9 @@ pub(in crate::server) async fn page(
     history: &History,
     wanted: PageRequest,
 ) -> Result<(Vec<Bytes>, u64), HistoryError> {
-    let PageRequest { conversation, from, to, own: (device, echo) } = wanted;
-    let values = history.page(conversation, from, to, limits::PAGE_BYTES).await?;
+    let PageRequest { conversation, from, to, own: (device, echo), visibility } = wanted;
+    let values =
+        history.visible_page(visibility, conversation, (from, to), limits::PAGE_BYTES).await?;
     let mut upto = from.saturating_sub(1);
     let mut pushes = Vec::with_capacity(values.len());
     for (first_seq, value) in values {
@@ -374,16 +393,16 @@ pub(in crate::server) async fn history(
 ) -> Result<Bytes, HistoryError> {
     let readable = state.read(|r| {
         let last = r.state.last_seq(fetch.conversation).unwrap_or(0);
-        readable_from(&r.state, user, fetch.conversation).map(|first| (first, last))
+        r.state.visibility(user, fetch.conversation).map(|visibility| (visibility, last))
     });
-    let (first, last) = match readable {
+    let (visibility, last) = match readable {
         Ok(readable) => readable,
         Err(why) => return Ok(refusal(fetch.request, why, "")),
     };
-    let (from, to) = (fetch.from.max(first).max(1), fetch.to.min(last));
+    let (from, to) = (fetch.from.max(visibility.first_seq()), fetch.to.min(last));
     let page = client::Page { request: fetch.request, conversation: fetch.conversation, from, to };
     let values = if from <= to {
-        history.page(fetch.conversation, from, to, limits::PAGE_BYTES).await
+        history.visible_page(visibility, fetch.conversation, (from, to), limits::PAGE_BYTES).await
     } else {
         Ok(Vec::new())
     };
@@ -395,18 +414,6 @@ pub(in crate::server) async fn history(
         values
     };
     Ok(client::encode_history(page, &values?)?)
-}
-
-/// The seq of a message, if it is in this conversation.
-async fn seq_of(
-    ctx: &ServerContext,
-    conversation: ConversationId,
-    message: MessageId,
-) -> Result<Option<u64>, HistoryError> {
-    let MessageId { device, group, number, .. } = message;
-    let found = ctx.history.sent_index(device, group, number).await?;
-    let found = found.filter(|row| row.conversation == conversation);
-    Ok(found.map(|row| row.first_seq + (number - row.first_number)))
 }
 
 /// Unknown users are looked up again after a quorum read: this replica may be behind.

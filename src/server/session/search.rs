@@ -7,7 +7,7 @@ use crate::chat::refusal::Refusal;
 use crate::chat::search::Pattern;
 use crate::chat::state::State;
 use crate::limits;
-use crate::server::search::{SearchOrder, readable_from};
+use crate::server::search::SearchOrder;
 use crate::wire::message::Search;
 
 /// Why a search is refused, with an explanation for people.
@@ -72,7 +72,7 @@ fn conversation(state: &State, user: UserId, name: &str) -> Result<ConversationI
         state.direct(user, user_named(state, name)?)
     };
     let id = id.ok_or_else(unknown)?;
-    match readable_from(state, user, id) {
+    match state.visibility(user, id) {
         Ok(_) => Ok(id),
         Err(Refusal::NoSuchConversation) => Err(unknown()),
         Err(refusal) => Err((refusal, String::new())),

@@ -2,15 +2,15 @@
 
 use super::ROWS_PER_COMMAND;
 use super::pages::{Pages, read};
-use crate::chat::ids::{ConversationId, DeviceId};
-use crate::chat::message::{KIND_NOTE, Run};
+use crate::chat::ids::{ConversationId, DeviceId, Group};
+use crate::chat::message::{Body, KIND_NOTE, Run};
 use crate::chat::shards::{Slots, range_of, slot_of};
 use crate::chat::space::{
     Adjustment, DeviceAdjustment, HistoryAdjustment, HistorySpace, LastRemoved, Retention,
     counted_bytes,
 };
 use crate::chat::state::State;
-use crate::server::history::HistoryError;
+use crate::server::history::{HistoryError, is_lost};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Messages that one command removes at most, so that a long history shrinks while it is read.
@@ -88,8 +88,12 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
         },
         device: (run.group == 0).then_some(run.device),
         bytes: counted_bytes(body),
-        is_note: body.kind == KIND_NOTE || body.is_change(),
+        is_note: body.kind == KIND_NOTE || body.is_change() || is_deleted_note(run, body),
     })
+}
+
+fn is_deleted_note(run: &Run, body: &Body) -> bool {
+    run.group == Group::MAX && body.is_deleted() && !is_lost(run)
 }
 
 /// Reads the history for one plan. An unreadable slot is tried only once, since each attempt is

@@ -64,6 +64,7 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         name: some(rng, |_| RoomName::exact("4th-floor.b_2").unwrap()),
         created_by: ChangeId(rng.random()),
         creator: some(rng, user),
+        topic_seq: rng.random(),
         former_names: list(rng, 0, |_| RoomName::exact("hr").unwrap()),
         topic: text(rng),
         private: rng.random(),

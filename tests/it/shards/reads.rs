@@ -2,6 +2,7 @@
 
 use super::history::fetch;
 use super::{History, SOON, Sharded};
+use crate::edits::change;
 use crate::harness::{Raw, ends, texts, wait_until};
 use crate::irc::socket::{Irc, said};
 use rustchat::chat::command::Target;
@@ -127,6 +128,38 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
     irc.expect(" 376 ");
     irc.send(&format!("CHATHISTORY LATEST #r{:03} * 10", (at + 1) % 16));
     assert_eq!(said(&irc.until("BATCH -")).len(), 2);
+}
+
+#[test]
+fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() {
+    let mut cluster = Sharded::start(CAPACITIES, 1);
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    alice.register();
+    bob.register();
+    crate::rooms::create(&cluster, &["board", "--private", "--owner", "alice"]);
+    let hidden = alice.send("#board", &["a secret"]);
+    cluster.done(&["rooms", "role", "board", "bob", "member"]);
+    let said = alice.send("#board", &["helo", "oops"]);
+    change(&alice, "#board", &["--edit", &hidden[0].id], &["a better secret"]);
+    change(&alice, "#board", &["--edit", &said[0].id], &["hello"]);
+    change(&alice, "#board", &["--react", &said[1].id], &["secret"]);
+    let deletion = change(&alice, "#board", &["--delete", &said[1].id], &[]);
+    cluster.same_state();
+
+    let mut irc = Irc::log_in(restart_with_irc(&mut cluster), "bob", "the password of bob", CAPS);
+    let mut lines = irc.until(" 376 ");
+    irc.send("CHATHISTORY LATEST #board * 10");
+    lines.extend(irc.until("BATCH -"));
+    let mut raw = Raw::connect_with(cluster.address(EMPTY), DeviceId([9; 16]), ROOMS | EDITS);
+    raw.login("bob", "the password of bob");
+    raw.resume(vec![]);
+    let conversation = ConversationId::parse(deletion["conversation"].as_str().unwrap()).unwrap();
+    let all = Fetch { request: 1, conversation, from: 1, to: 100, current: false };
+    let runs = ask(&mut raw, &ClientMsg::Fetch(all)).unwrap();
+    for seen in [format!("{lines:?}"), format!("{runs:?}")] {
+        assert!(seen.contains("hello") && !seen.contains("secret"), "{seen}");
+    }
+    assert_eq!(search(&mut raw, "secret"), []);
 }
 
 #[test]

@@ -45,6 +45,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             let found = queries::outcomes(&server.history, &server.state, device, from, to);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
+        Query::Futile(_, changes) => QueryResult::Futile(result(fine).map(|()| changes)),
         Query::Where
         | Query::Status(_)
         | Query::History(..)

@@ -14,6 +14,7 @@ use crate::raft::SubmitError;
 use crate::server::hub::Mailbox;
 use crate::server::irc::{bridge::Bridge, history};
 use crate::server::placement::Destination;
+use crate::server::session::futile::futile;
 use crate::server::session::{Output, Query, QueryResult, Session, queries};
 use crate::wire::client::encode_server;
 use crate::wire::message::{ClusterState, ServerMsg};
@@ -214,6 +215,9 @@ impl<'a> World<'a> {
             Query::Outcomes { device, from, to } => {
                 let found = block_on(queries::outcomes(history, state, device, from, to));
                 QueryResult::Outcomes(Ok(found.unwrap()))
+            }
+            Query::Futile(user, changes) => {
+                QueryResult::Futile(Ok(block_on(futile(history, state, user, &changes)).unwrap()))
             }
             Query::Lookup { request, .. } => {
                 let (refusal, text) = (crate::chat::refusal::Refusal::NoSuchUser, String::new());

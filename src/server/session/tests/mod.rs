@@ -10,6 +10,7 @@ mod presence;
 mod reads;
 mod rooms_cost;
 mod search;
+mod visibility;
 mod world;
 
 use crate::chat::scripts::{seeds, up_to};
