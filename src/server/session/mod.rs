@@ -305,7 +305,7 @@ impl Session {
     pub(crate) fn on_answer(&mut self, answer: QueryResult, now: Instant) {
         match answer {
             QueryResult::Destination(place, address) => self.on_destination(place, address),
-            QueryResult::Message(message) => self.send(*message),
+            QueryResult::Message(message) => self.send_encoded(message),
             QueryResult::Hashed(result) => self.on_hashed(result, now),
             QueryResult::Verified(result) => self.on_verified(result, now),
             QueryResult::Barrier(result) => self.on_barrier(result, now),

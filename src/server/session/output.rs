@@ -173,8 +173,8 @@ pub(crate) enum PasswordChange {
 pub(crate) enum QueryResult {
     /// To `Destination`: the server to use, with its address if it is another one.
     Destination(Destination, Option<ServerAddress>),
-    /// To `Where` and `Status`: the message to send.
-    Message(Box<ServerMsg>),
+    /// To `Where` and `Status`: the encoded message to send.
+    Message(Bytes),
     /// To `Hash`: the PHC string and a token.
     Hashed(Result<(String, [u8; 32]), Failure>),
     /// To `Verify`: the user, if the password is correct.

@@ -33,10 +33,10 @@ const BUSY_RETRY_AFTER_MS: u32 = 1_000;
 pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) -> QueryResult {
     match query {
         Query::Destination { placed } => destination(&ctx, placed),
-        Query::Where => QueryResult::Message(Box::new(status::leader(&ctx))),
+        Query::Where => QueryResult::Message(client::encode_server(&status::leader(&ctx))),
         Query::Status(events_after) => {
-            let statement = Box::new(status::answer(&ctx, events_after));
-            QueryResult::Message(Box::new(ServerMsg::Status(statement)))
+            let statement = status::answer(&ctx, events_after);
+            QueryResult::Message(client::encode_status(&statement, &status::details(&ctx)))
         }
         Query::Hash(password) => QueryResult::Hashed(hash(&ctx, peer, password).await),
         Query::Verify { name, password } => {
