@@ -54,8 +54,12 @@ impl CommonFormat {
 
 /// The format that the state is about to be raised to: all members are connected and know it.
 pub(super) fn upcoming(ctx: &NodeContext) -> Option<u32> {
+    let current = ctx.applied.facts().format;
+    if current >= ctx.config.format {
+        return None;
+    }
     let common = CommonFormat::of(ctx)?;
-    (common.all_connected && common.format > ctx.applied.facts().format).then_some(common.format)
+    (common.all_connected && common.format > current).then_some(common.format)
 }
 
 /// Runs until the state has the highest format that this program knows.

@@ -186,6 +186,20 @@ impl Node {
         format::upcoming(&self.inner.ctx).is_some()
     }
 
+    /// Waits for at most `limit` while the format is about to be raised.
+    pub(crate) async fn wait_for_format(&self, limit: Duration) {
+        let ctx = &self.inner.ctx;
+        let raised = async {
+            loop {
+                let next = ctx.applied.last().map_or(0, |id| id.index + 1);
+                if !self.format_rises_soon() || !ctx.applied.wait(next).await {
+                    return;
+                }
+            }
+        };
+        drop(tokio::time::timeout(limit, raised).await);
+    }
+
     /// Purges the log up to an applied entry soon, because it has text that must not be kept.
     pub(crate) fn discard_log(&self, upto: u64) {
         self.inner.ctx.log_size.discard(upto);

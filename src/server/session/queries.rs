@@ -26,13 +26,15 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// How long a resuming client waits for its server to catch up.
 const CATCH_UP: Duration = Duration::from_secs(5);
+/// How long a new client waits for a format that is about to be raised.
+const FORMAT_WAIT: Duration = Duration::from_secs(2);
 /// Retry delay when the password queue is full, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 1_000;
 
 /// Answers a query of the client at `peer`.
 pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) -> QueryResult {
     match query {
-        Query::Destination { placed } => destination(&ctx, placed),
+        Query::Destination { placed } => destination(&ctx, placed).await,
         Query::Where => QueryResult::Message(client::encode_server(&status::leader(&ctx))),
         Query::Status(events_after) => {
             let statement = status::answer(&ctx, events_after);
@@ -152,7 +154,9 @@ fn certify(ctx: &ServerContext, request: u32, user: UserId, device: DeviceId) ->
     ServerMsg::Certified { request, certificate }
 }
 
-fn destination(ctx: &ServerContext, placed: bool) -> QueryResult {
+async fn destination(ctx: &ServerContext, placed: bool) -> QueryResult {
+    // The welcome lists the features of the format, which a restored cluster is about to raise.
+    ctx.node.wait_for_format(FORMAT_WAIT).await;
     let place = lock(&ctx.placement).choose(placed, ctx.setup.node_id, &ctx.status());
     let address = match place {
         Destination::At(node_id) => ctx.address(node_id),
