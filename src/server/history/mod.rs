@@ -236,9 +236,13 @@ impl History {
 
     fn holding(&self) -> Holding {
         let raft_id = self.holders.as_ref().map_or(0, |holders| holders.node.raft_id());
+        let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
         self.state.read(|r| {
             let map = r.state.shards();
-            Holding { plan: map.version, held: map.held_by(raft_id), incomplete: map.incomplete }
+            // A snapshot reaches the store before the state, and may lack slots that were released.
+            let is_outdated = map.is_sharded() && stored > r.applied;
+            let held = if is_outdated { Slots::NONE } else { map.held_by(raft_id) };
+            Holding { plan: map.version, held, incomplete: map.incomplete }
         })
     }
 
@@ -319,4 +323,29 @@ pub(crate) async fn copy_page(
         (answer.held.contains(slot) && is_whole(&answer.values)).then_some(answer.values)
     };
     ctx.history.read_elsewhere(slot, &request, Urgency::Copy, &of_holder).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::shards::{Holder, ShardMap};
+    use crate::chat::state::State;
+    use crate::chat::write::Write;
+    use crate::store::memory::Memory;
+    use crate::store::record::{Checkpoint, LogId};
+
+    #[tokio::test]
+    async fn a_state_that_is_older_than_the_store_does_not_vouch_for_its_slots() {
+        let store = Arc::new(Memory::new(1));
+        let applied = Some(LogId { term: 1, index: 9 });
+        store.install(Checkpoint { applied, ..Checkpoint::default() }, Vec::new()).await.unwrap();
+        let servers = vec![Holder { held: Slots::ALL, ..Holder::default() }];
+        let mut state = State::default();
+        state.load(Write::Shards(ShardMap { version: 1, servers, ..ShardMap::default() }));
+        for (applied, is_held) in [(8, false), (9, true)] {
+            let state = StateReader::fixed(state.clone(), applied);
+            let history = History { state, ..History::local(store.clone()) };
+            assert_eq!(history.holding().has_all(ConversationId(1), (1, 5)), is_held);
+        }
+    }
 }
