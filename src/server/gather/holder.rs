@@ -73,7 +73,9 @@ impl Holder {
         with_common: bool,
     ) -> Result<ExportPage, StoreError> {
         let held = self.held().await;
-        let before = range.slots & held;
+        let copying =
+            || self.state.read(|r| r.state.shards().kept_by(self.node.raft_id())) & range.partial;
+        let before = range.slots & (held | copying());
         if before.is_empty() && !with_common {
             return Ok(ExportPage::default());
         }
@@ -83,7 +85,8 @@ impl Holder {
         let complete = held - self.state.read(|r| r.state.shards().incomplete);
         clear_deleted(&*self.store, complete, history_values(&mut rows)).await?;
         let rows = filter_page(&*self.store, range.slots, with_common, rows).await?;
-        Ok(ExportPage { slots: before & self.held().await, rows, last, ..ExportPage::default() })
+        let slots = before & (self.held().await | copying());
+        Ok(ExportPage { slots, rows, last, ..ExportPage::default() })
     }
 
     pub(super) async fn serve(self) {

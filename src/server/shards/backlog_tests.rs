@@ -194,6 +194,7 @@ fn any_disks_but_one_of_the_copies_can_be_lost_after_stops_snapshots_and_removal
 fn no_log_is_kept_if_every_server_holds_everything() {
     let mut cluster = Cluster::new(3, 3);
     cluster.stop(3);
+    cluster.write();
     assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), None);
     cluster.add(4);
     assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), Some((100, 3)));
