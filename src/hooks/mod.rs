@@ -59,15 +59,6 @@ pub(crate) enum Key {
     Content(u64),
 }
 
-impl Key {
-    /// What the post is about.
-    #[must_use]
-    pub(crate) const fn subject(self) -> u64 {
-        let (Self::Event(subject) | Self::Alerts { subject, .. } | Self::Content(subject)) = self;
-        subject
-    }
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unreadable {
     NoText,

@@ -1,7 +1,9 @@
 //! Payloads that follow the senders' documented schemas, and seeded property tests.
 
+use super::duplicates::{Identity, identify};
 use super::*;
 use crate::chat::scripts::seeds;
+use crate::chat::write::RecentPost;
 use crate::fuzz::most_held;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -86,6 +88,29 @@ fn the_key_is_the_same_from_both_senders_of_a_pair_and_differs_for_news() {
     }
     let down = |host| post(json!({ "text": format!("<https://{host}> is down") }).to_string());
     assert_ne!(down("a.example").key, down("b.example").key);
+}
+
+#[test]
+fn a_text_is_new_again_after_any_post_but_a_group_of_alerts() {
+    seeds(100, |rng| {
+        let (text, other) = (Key::Content(rng.random()), rng.random());
+        let first = |key| identify(key, &[], 0).unwrap();
+        for (between, is_new) in [
+            (first(Key::Alerts { subject: other, key: 1 }), false),
+            (first(Key::Event(other)), true),
+            (first(Key::Content(other)), true),
+            (Identity::unique(Key::Event(other), rng.random()), true),
+        ] {
+            let posts = [first(text), between].map(|Identity { subject, key }| RecentPost {
+                id: 0,
+                subject,
+                key,
+                at_ms: 0,
+                until_ms: 1,
+            });
+            assert_eq!(identify(text, &posts, 0).is_some(), is_new);
+        }
+    });
 }
 
 #[test]

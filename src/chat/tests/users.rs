@@ -198,7 +198,7 @@ fn a_text_is_shown_once_whenever_it_differs_from_the_last_one_shown() {
         let (mut state, mut last_shown) = (team(FORMAT), None);
         for _ in 0..30 {
             // Copies of one or two texts are on their way at once, and are applied in any order.
-            let texts: [u64; 2] = [rng.random_range(0..3), rng.random_range(0..3)];
+            let texts = [0; 2].map(|_| rng.random_range(0..3_u64) << 8);
             let (posts, now_ms) = (state.recent_posts(device(BOT)), state.meta.last_at_ms);
             let identities = texts.map(|text| identify(Key::Content(text), posts, now_ms));
             let mut missing: Vec<_> =

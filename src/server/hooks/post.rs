@@ -68,7 +68,7 @@ async fn command(
 ) -> Result<Option<HookPost>, Rejection> {
     let id = rand::random();
     let identity = if window.is_zero() {
-        Some(Identity { subject: post.key.subject(), key: id })
+        Some(Identity::unique(post.key, id))
     } else {
         // Another server may have acknowledged a post that this one has not applied yet.
         ctx.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
