@@ -7,10 +7,9 @@ use super::output::output;
 use super::owner::KeepOwner;
 use super::place;
 use crate::chat::command::Command;
-use crate::store::StoreError;
 use crate::store::check::{self, Replay, Report};
 use crate::store::record::LogEntry;
-use crate::wire::log::decode_command;
+use crate::store::{StoreError, format};
 use crate::wire::raft::{Batch, Payload};
 use std::io::{self, BufWriter, Write};
 
@@ -37,13 +36,15 @@ pub(super) fn run(command: &StoreCommand) -> Outcome {
 /// The time and the commands of a log entry; no commands if it is one of Raft's own entries.
 pub(super) fn commands(entry: &LogEntry) -> Result<(u64, Vec<Command>), StoreError> {
     let index = entry.id.index;
-    let wrong = |why| StoreError::Corrupt(format!("entry {index} of the log: {why}"));
+    let wrong = |why| format::undecodable_entry(index, &why);
     let Payload::Batch(batch) = Payload::decode(entry.payload.clone()).map_err(wrong)? else {
         return Ok((0, Vec::new()));
     };
     let batch = Batch::decode(batch).map_err(wrong)?;
-    let commands = batch.items.into_iter().map(|item| decode_command(item).map_err(wrong));
-    Ok((batch.at_ms, commands.collect::<Result<_, _>>()?))
+    let commands = batch.items.into_iter().map(|item| format::decode_command(index, item));
+    let commands = commands.collect::<Result<Vec<_>, _>>()?;
+    format::check_entry(index, &commands)?;
+    Ok((batch.at_ms, commands))
 }
 
 fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
@@ -76,7 +77,7 @@ impl From<StoreError> for Failure {
     fn from(error: StoreError) -> Self {
         let kind = match &error {
             StoreError::Io(_) => Kind::Io,
-            StoreError::Corrupt(_) => Kind::Data,
+            StoreError::Corrupt(_) | StoreError::NewerFormat(_) => Kind::Data,
             StoreError::NotOurs(_) => Kind::Config,
             StoreError::Unavailable(_) => Kind::Unavailable,
         };

@@ -9,6 +9,7 @@ use super::stop::StopSignal;
 use super::timing::Timing;
 use super::type_config::{self, RaftEntry, RaftLogId, RaftVote, TypeConfig};
 use crate::limits;
+use crate::store::format::undecodable_entry;
 use crate::store::{OnDurable, Store, StoreError};
 use crate::wire::raft::{Entry, Payload};
 use crate::wire::record::LogEntry;
@@ -116,9 +117,8 @@ impl LogStorage {
 
     fn decode(&self, entry: LogEntry) -> io::Result<RaftEntry> {
         let index = entry.id.index;
-        let payload = Payload::decode(entry.payload).map_err(|e| {
-            self.stop.stop_for_store(StoreError::Corrupt(format!("log entry {index} holds {e}")))
-        })?;
+        let payload = Payload::decode(entry.payload)
+            .map_err(|error| self.stop.stop_for_store(undecodable_entry(index, &error)))?;
         Ok(type_config::entry(Entry { id: entry.id, payload }))
     }
 }

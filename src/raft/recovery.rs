@@ -2,6 +2,7 @@
 //! loss of a majority, when the log is kept and continued, or after a restore from a backup, when
 //! there is no log.
 
+use crate::store::format::undecodable_entry;
 use crate::store::{Identity, Store, StoreError};
 use crate::wire::raft::{Batch, Member, Membership, Payload};
 use crate::wire::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
@@ -42,10 +43,9 @@ pub(crate) fn membership<'a>(
     entries: impl DoubleEndedIterator<Item = &'a LogEntry>,
     checkpoint: &Checkpoint,
 ) -> Result<Membership, StoreError> {
-    let corrupt = |what: &str, why| StoreError::Corrupt(format!("{what} is unreadable: {why}"));
     for entry in entries.rev() {
         let payload = Payload::decode(entry.payload.clone())
-            .map_err(|why| corrupt(&format!("entry {} of the log", entry.id.index), why))?;
+            .map_err(|why| undecodable_entry(entry.id.index, &why))?;
         if let Payload::Membership(membership) = payload {
             return Ok(membership);
         }
@@ -53,7 +53,8 @@ pub(crate) fn membership<'a>(
     if checkpoint.membership_id.is_none() {
         return Ok(Membership::default());
     }
-    Membership::decode(checkpoint.membership.clone()).map_err(|why| corrupt("the membership", why))
+    Membership::decode(checkpoint.membership.clone())
+        .map_err(|why| StoreError::Corrupt(format!("the membership is unreadable: {why}")))
 }
 
 /// Makes the node the only voter of its cluster, in a new generation, which `items` announce to the

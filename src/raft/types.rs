@@ -30,6 +30,9 @@ pub(crate) enum StopReason {
     /// The disk holds less than was acknowledged, or different data: exit code 65.
     #[error("{0}")]
     Corrupt(String),
+    /// The log or a snapshot needs a newer program: exit code 65.
+    #[error("{0}")]
+    NewerFormat(String),
     /// The data directory belongs to another process, cluster or node: exit code 78.
     #[error("{0}")]
     NotOurs(String),
@@ -50,6 +53,7 @@ impl From<&StoreError> for StopReason {
         match error {
             StoreError::Io(_) => Self::Disk(text),
             StoreError::Corrupt(_) => Self::Corrupt(text),
+            StoreError::NewerFormat(_) => Self::NewerFormat(text),
             StoreError::NotOurs(_) => Self::NotOurs(text),
             StoreError::Unavailable(_) => Self::Unavailable(text),
         }

@@ -101,7 +101,7 @@ pub enum ServeError {
     /// The configuration is wrong, or the data belongs to another server or cluster (exit 78).
     #[error("{0}")]
     Config(String),
-    /// The data is damaged, or rejected by the other servers; the text names `--rejoin` (exit 65).
+    /// The data is damaged, rejected by the other servers, or of a newer program (exit 65).
     #[error("{0}")]
     Data(String),
     /// A write or a sync failed (exit 74).
@@ -128,7 +128,7 @@ impl From<StoreError> for ServeError {
         let text = error.to_string();
         match error {
             StoreError::Io(_) => Self::Disk(text),
-            StoreError::Corrupt(_) => Self::Data(text),
+            StoreError::Corrupt(_) | StoreError::NewerFormat(_) => Self::Data(text),
             StoreError::NotOurs(_) => Self::Config(text),
             StoreError::Unavailable(_) => Self::Unavailable(text),
         }
@@ -152,7 +152,9 @@ impl ServeError {
         match reason {
             StopReason::Shutdown => None,
             StopReason::Disk(text) => Some(Self::Disk(text)),
-            StopReason::Corrupt(text) | StopReason::Refused(text) => Some(Self::Data(text)),
+            StopReason::Corrupt(text)
+            | StopReason::NewerFormat(text)
+            | StopReason::Refused(text) => Some(Self::Data(text)),
             StopReason::NotOurs(text) => Some(Self::Config(text)),
             StopReason::Unavailable(text) => Some(Self::Unavailable(text)),
             StopReason::Raft(text) => Some(Self::Failed(text)),

@@ -13,12 +13,12 @@ use crate::chat::event::Event;
 use crate::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
 use crate::chat::message::Run;
 use crate::chat::shards::Slots;
-use crate::chat::state::{FORMAT, State};
+use crate::chat::state::State;
 use crate::chat::visibility::Visibility;
 use crate::chat::write::Write;
 use crate::raft::{Committed, Machine};
 use crate::store::record::{Checkpoint, Row, Table};
-use crate::store::{Store, StoreError, shards};
+use crate::store::{Store, StoreError, format, shards};
 use crate::tls::NodeKeys;
 use crate::wire::message::ServerMsg;
 use crate::wire::{client, log, stored};
@@ -217,13 +217,6 @@ impl Replica {
     }
 }
 
-/// Whether a newer program wrote the state. Such a state is not damaged.
-pub(super) async fn is_newer(store: &dyn Store) -> bool {
-    let mut state = State::default();
-    store.load().await.unwrap_or_default().into_iter().for_each(|row| state.load(row));
-    state.meta().format > FORMAT
-}
-
 /// The result of applying an entry.
 struct AppliedEntry {
     index: u64,
@@ -279,13 +272,7 @@ impl Machine for Replica {
         for row in self.store.load().await? {
             state.load(row);
         }
-        let format = state.meta().format;
-        if format > FORMAT {
-            return Err(StoreError::Corrupt(format!(
-                "the state has format {format}, and this program knows formats up to {FORMAT}: \
-                 run the newer program"
-            )));
-        }
+        format::check(state.meta().format)?;
         self.checkpoint = self.store.checkpoint();
         let applied = self.checkpoint.applied.map_or(0, |id| id.index);
         self.reader.write(|r| *r = AppliedState { state, applied });
@@ -325,27 +312,11 @@ impl Machine for Replica {
 }
 
 fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Command>, StoreError> {
-    let read = |item: &Bytes| {
-        log::decode_command(item.clone()).map_err(|error| {
-            integrity.poisoned(format!(
-                "entry {index} of the log holds {error}: it was written by a newer program, or \
-                 is damaged"
-            ))
-        })
-    };
-    let commands: Vec<Command> = items.iter().map(read).collect::<Result<_, _>>()?;
-    // Continuing without the new format would make the state differ from that of the other servers.
-    let newer = commands.iter().find_map(|command| match command {
-        Command::SetFormat(format) if *format > FORMAT => Some(*format),
-        _ => None,
-    });
-    match newer {
-        Some(format) => Err(StoreError::Corrupt(format!(
-            "entry {index} of the log begins format {format} of the state, and this program knows \
-             formats up to {FORMAT}: install the version that the other servers run"
-        ))),
-        None => Ok(commands),
-    }
+    let commands = items.iter().map(|item| format::decode_command(index, item.clone()));
+    let commands: Vec<Command> =
+        commands.collect::<Result<_, _>>().map_err(|error| integrity.poisoned(error))?;
+    format::check_entry(index, &commands)?;
+    Ok(commands)
 }
 
 /// Determines who gets which event. The pushes are filled in later.
@@ -480,10 +451,12 @@ mod tests {
         let found = replica.founding_item();
         replica.apply(vec![entry(1, 1, vec![found])]).await.unwrap();
         let before = (replica.checkpoint(), replica.state_rows());
-        // A field of a newer command, a broken one, and none at all.
-        for bad in [&[0xba, 0x06, 0x00][..], &[0x0a, 0xff], &[]] {
+        // A field of a newer command, a broken one, none at all, and a newer format.
+        let newer = log::encode_command(&Command::SetFormat(u32::MAX));
+        for bad in [&[0xba, 0x06, 0x00][..], &[0x0a, 0xff], &[], &newer[..]] {
             let stopped = replica.apply(vec![entry(2, 2, vec![Bytes::copy_from_slice(bad)])]).await;
-            assert!(matches!(stopped, Err(StoreError::Corrupt(_))), "{bad:?}: {stopped:?}");
+            let is_damage = matches!(stopped, Err(StoreError::Corrupt(_)));
+            assert!(stopped.is_err() && is_damage == (bad == [0x0a, 0xff]), "{bad:?}: {stopped:?}");
             assert_eq!((replica.checkpoint(), replica.state_rows()), before);
             assert_eq!(state.read(|r| r.applied), 1);
         }

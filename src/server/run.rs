@@ -266,9 +266,7 @@ impl Supervisor {
         let name = self.config.cluster_name.clone();
         let loaded = Replica::load(Arc::clone(store), hub.clone(), name);
         let loaded = liveness::alive_during(&self.liveness, loaded).await;
-        if let Err(StoreError::Corrupt(_)) = &loaded {
-            self.refused = !replica::is_newer(&**store).await;
-        }
+        self.refused = matches!(loaded, Err(StoreError::Corrupt(_)));
         let (mut replica, state) = loaded?;
         replica.set_first_commands(&self.config.first_commands);
         if let Some(cluster) = self.config.founding_id {

@@ -167,6 +167,7 @@ over_every_store![
     a_snapshot_adds_to_history,
     a_snapshot_replaces_history,
     an_unfinished_snapshot_leaves_nothing,
+    a_snapshot_of_a_newer_format_is_refused,
     the_identity_is_kept,
 ];
 
@@ -427,6 +428,16 @@ async fn same(one: &dyn Store, two: &dyn Store, sample: &Sample) {
         assert!(found.is_some(), "number {number}");
         assert_eq!(found, two.sent_index(device(1), 0, number).await.unwrap());
     }
+}
+
+async fn a_snapshot_of_a_newer_format_is_refused(place: &StoreKind) {
+    let (store, mut sample) = (place.open().await, Sample::new());
+    take(&*store, sample.found()).await.unwrap();
+    store.begin_import(true).await.unwrap();
+    let refused = store.install(sample.clone().send(&["a"]).checkpoint, sample.newer_rows()).await;
+    assert!(matches!(refused, Err(super::StoreError::NewerFormat(_))), "{refused:?}");
+    let store = place.reopen(store).await;
+    assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
 }
 
 async fn a_snapshot_makes_an_equal_store(place: &StoreKind) {

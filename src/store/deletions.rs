@@ -248,7 +248,8 @@ pub(crate) async fn clear_deleted(
     Ok(())
 }
 
-/// Whether the store has deleted content in one of these rows, which were read from it.
+/// Whether the store has deleted content in one of these rows, which were read from it, or in the
+/// exports of their messages.
 ///
 /// # Errors
 /// The store or a row cannot be read.
@@ -259,6 +260,11 @@ pub(crate) async fn keeps_deleted_text(
     let rows = rows.iter().filter(|row| row.table == Table::History);
     let rows = rows.map(|row| HistoryRow::decode(row.value.clone()));
     let mut rows = rows.collect::<Result<Vec<_>, _>>()?;
+    // A deletion reaches the exports first, or at the same time.
+    let entries: Vec<_> = rows.iter().filter_map(tombstones).collect();
+    if !cleared_exports(store, &entries).await?.is_empty() {
+        return Ok(true);
+    }
     for suspect in clear_copies(store, &mut rows, u64::MAX).await? {
         // The deletion may have come after the row was read.
         let (conversation, first) =
@@ -270,6 +276,16 @@ pub(crate) async fn keeps_deleted_text(
         }
     }
     Ok(false)
+}
+
+/// A row's log index and its deleted messages that may have been exported, if there are any.
+fn tombstones(row: &HistoryRow) -> Option<(u64, Vec<MessageId>)> {
+    let mut ids = Vec::new();
+    for run in row.runs.iter().filter(|run| run.group == 0) {
+        let deleted = run.bodies.iter().zip(0..).filter(|(body, _)| body.is_deleted());
+        ids.extend(deleted.map(|(_, offset)| run.id(offset)));
+    }
+    (!ids.is_empty()).then_some((row.index, ids))
 }
 
 /// A row of earlier history or exports whose content has changed.

@@ -62,6 +62,7 @@ struct Inner {
     fail_append: bool,
     fail_commit: bool,
     broken: bool,
+    fail_scrub: Option<io::ErrorKind>,
     /// Rows that queries have read.
     rows_read: Cell<u64>,
 }
@@ -89,6 +90,7 @@ impl Memory {
             fail_append: false,
             fail_commit: false,
             broken: false,
+            fail_scrub: None,
             rows_read: Cell::new(0),
         };
         let unavailable = watch::Sender::new(false);
@@ -113,6 +115,11 @@ impl Memory {
     /// Makes the next commit fail, and every later write.
     pub(crate) fn fail_next_commit(&self) {
         self.lock().fail_commit = true;
+    }
+
+    /// Makes every scrub fail with an error of this kind.
+    pub(crate) fn fail_scrubs(&self, kind: io::ErrorKind) {
+        self.lock().fail_scrub = Some(kind);
     }
 
     /// Holds syncs back: nothing becomes durable until [`Memory::release_syncs`].
@@ -521,6 +528,10 @@ impl Store for Memory {
             tables.entry(table).or_default().remove(&key);
         }
         Ok(())
+    }
+
+    async fn scrub(&self) -> Result<bool, StoreError> {
+        self.lock().fail_scrub.map_or(Ok(true), |kind| Err(StoreError::Io(kind.into())))
     }
 
     fn log_bytes(&self) -> u64 {

@@ -8,6 +8,7 @@ pub(crate) mod disk;
 mod edits;
 pub mod embedded;
 mod files;
+pub(crate) mod format;
 mod history_row;
 pub(crate) mod identity;
 mod late_writes;
@@ -71,6 +72,9 @@ pub enum StoreError {
     /// (exit code 65) and is restored with `serve --rejoin`.
     #[error("{0}")]
     Corrupt(String),
+    /// A newer program wrote the data (exit code 65). It is not damaged, so `--rejoin` leaves it.
+    #[error("{0}")]
+    NewerFormat(String),
     /// Another process uses the data, it belongs to another cluster or node ID, or this program
     /// cannot open it (exit code 78).
     #[error("{0}")]
@@ -101,6 +105,7 @@ impl Clone for StoreError {
         match self {
             Self::Io(error) => Self::Io(std::io::Error::new(error.kind(), error.to_string())),
             Self::Corrupt(text) => Self::Corrupt(text.clone()),
+            Self::NewerFormat(text) => Self::NewerFormat(text.clone()),
             Self::NotOurs(text) => Self::NotOurs(text.clone()),
             Self::Unavailable(text) => Self::Unavailable(text.clone()),
         }

@@ -3,7 +3,7 @@
 use super::deletions::{self, Change, ChangeKind, Cleared};
 use super::record::{Row, Table};
 use super::tables::unreadable;
-use super::{Store, StoreError};
+use super::{Store, StoreError, format};
 use crate::chat::ids::MessageId;
 use crate::chat::state::State;
 use crate::chat::write::Write;
@@ -31,11 +31,13 @@ impl Received {
     }
 
     /// Ends the snapshot, whose small state is not installed yet. Returns the rows that change.
+    /// Refuses a state of a newer format.
     pub(super) async fn finish(
         &self,
         store: &dyn Store,
         state: &[Row],
     ) -> Result<Vec<Cleared>, StoreError> {
+        format::check_rows(state)?;
         let Some(changes) = self.lock().take() else { return Ok(Vec::new()) };
         let removed = placed_and_cut(store, state).await?;
         deletions::cleared_by_snapshot(store, &changes, &removed).await

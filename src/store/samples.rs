@@ -4,7 +4,7 @@ mod shards;
 
 pub(super) use shards::shed_all;
 
-use super::record::{Checkpoint, LogEntry, LogId, Row};
+use super::record::{Checkpoint, LogEntry, LogId, Row, Table};
 use super::{Store, StoreError};
 use crate::chat::command::{
     AddRemoteUser, Advance, ChangeRoom, Command, Import, ObserveCluster, Register, Requester,
@@ -17,8 +17,8 @@ use crate::chat::link::{
 use crate::chat::message::{Body, Run};
 use crate::chat::name::RoomName;
 use crate::chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
-use crate::chat::state::{EDITS_FORMAT, ROOMS_FORMAT, State};
-use crate::chat::write::{RoomRole, Write};
+use crate::chat::state::{EDITS_FORMAT, FORMAT, ROOMS_FORMAT, State};
+use crate::chat::write::{Meta, RoomRole, Write};
 use crate::wire::stored;
 use bytes::Bytes;
 use std::ops::Bound;
@@ -391,6 +391,14 @@ impl Sample {
             writes,
             rows,
         }
+    }
+
+    /// The row of the cluster in the next format, and a row that only that format has.
+    pub(super) fn newer_rows(&self) -> Vec<Row> {
+        let meta = Meta { format: FORMAT + 1, ..self.state.meta().clone() };
+        let mut rows = stored::rows(0, &Write::Meta(meta));
+        rows.push(Row { table: Table::Users, key: "new".into(), value: "new".into() });
+        rows
     }
 
     /// The rows of the small state.

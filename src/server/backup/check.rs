@@ -13,6 +13,11 @@ use crate::store::record::{Row, Table};
 use crate::wire::stored;
 use std::io::Read;
 
+#[derive(serde::Deserialize)]
+struct Version {
+    format: u32,
+}
+
 /// A backup that passed the check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checked {
@@ -31,11 +36,13 @@ pub(crate) fn inspect(
 ) -> Result<Checked, BackupError> {
     let mut reader = Reader::new(from)?;
     let (PieceKind::Head, head) = reader.piece()? else { return Err(damaged("it has no header")) };
-    let head: Header = serde_json::from_slice(&head).map_err(damaged)?;
-    if !(1..=FORMAT).contains(&head.format) {
-        let text = format!("it has format {}: use the program that made it", head.format);
+    // The format first, because a newer header may have other fields.
+    let Version { format } = serde_json::from_slice(&head).map_err(damaged)?;
+    if !(1..=FORMAT).contains(&format) {
+        let text = format!("it has format {format}: use the program that made it");
         return Err(BackupError::Refused(text));
     }
+    let head: Header = serde_json::from_slice(&head).map_err(damaged)?;
     let mut counted = Counts::default();
     loop {
         let pieces = reader.pieces;

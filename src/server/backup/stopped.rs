@@ -8,7 +8,7 @@ use crate::raft::{Committed, Machine, recovery};
 use crate::server::hub::Hub;
 use crate::server::replica::{Replica, StateReader};
 use crate::store::record::{LogEntry, LogId};
-use crate::store::{Store, StoreError};
+use crate::store::{Store, StoreError, format};
 use crate::wire::raft::{Batch, Payload};
 use std::sync::Arc;
 
@@ -69,7 +69,7 @@ pub(super) async fn catch_up(
 
 pub(super) fn committed(entry: LogEntry) -> Result<Committed, StoreError> {
     let id = entry.id;
-    let wrong = |why| StoreError::Corrupt(format!("entry {} of the log: {why}", id.index));
+    let wrong = |why| format::undecodable_entry(id.index, &why);
     let mut committed = Committed { id, at_ms: 0, items: Vec::new(), membership: None };
     match Payload::decode(entry.payload).map_err(wrong)? {
         Payload::Blank => {}

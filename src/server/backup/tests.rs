@@ -332,3 +332,10 @@ async fn every_flipped_bit_and_every_cut_is_found() {
     let more = [whole, vec![0]].concat();
     assert!(matches!(check(&more[..]), Err(BackupError::Damaged(_))));
 }
+
+#[test]
+fn a_newer_backup_is_refused_whatever_its_header_has() {
+    let head = br#"{"format": 999, "applied": "elsewhere"}"#;
+    let backup = super::file::Writer::new().piece(super::file::PieceKind::Head, head);
+    assert!(matches!(check(&backup[..]), Err(BackupError::Refused(_))));
+}

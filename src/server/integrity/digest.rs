@@ -149,10 +149,10 @@ async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, 
     let mut has_deleted_text = false;
     while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
         after = Some(last);
+        has_deleted_text = has_deleted_text || keeps_deleted_text(&*ctx.store, &page).await?;
         let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
         let page = page.collect::<Result<Vec<Row>, _>>()?;
         rows += page.len() as u64;
-        has_deleted_text = has_deleted_text || keeps_deleted_text(&*ctx.store, &page).await?;
         // Index rows follow the row that they refer to.
         let mut slots = Vec::new();
         for row in page.iter().take_while(|_| !held.is_empty()) {

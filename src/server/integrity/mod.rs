@@ -45,9 +45,9 @@ enum Check {
 
 impl Integrity {
     /// Notes that an entry cannot be applied, and returns the error that stops the node.
-    pub(super) fn poisoned(&self, why: String) -> StoreError {
-        lock(&self.0).poison = Some(why.clone());
-        StoreError::Corrupt(why)
+    pub(super) fn poisoned(&self, error: StoreError) -> StoreError {
+        lock(&self.0).poison = Some(error.to_string());
+        error
     }
 
     /// Runs the apply of the entry at `index`. A panic makes it a poison entry.
@@ -58,7 +58,8 @@ impl Integrity {
     ) -> Result<T, StoreError> {
         // A panic may leave the state half changed. None of that is stored.
         catch_unwind(AssertUnwindSafe(apply)).unwrap_or_else(|_| {
-            Err(self.poisoned(format!("entry {index} of the log hits a bug in this program")))
+            let why = format!("entry {index} of the log hits a bug in this program");
+            Err(self.poisoned(StoreError::Corrupt(why)))
         })
     }
 

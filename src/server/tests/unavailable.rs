@@ -224,3 +224,33 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
         server.stop().await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
+    use std::io::ErrorKind;
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    let (store, admin) = (Arc::new(Memory::new(1)), SocketAddr::from(([127, 94, 19, 1], 24_301)));
+    let config = config(19, 1, 1, Arc::clone(&store) as Arc<dyn Store>);
+    let server = launch(ServerConfig { admin_listen: Some(admin), ..config }).await;
+    let (mut alice, alice_id, _) = registered(&server, "alice", 1).await;
+    let scrub = async |kind| {
+        store.fail_scrubs(kind);
+        let mut http = TcpStream::connect(admin).await.unwrap();
+        let request = format!(
+            "POST /v1/retention/scrub HTTP/1.1\r\nHost: {admin}\r\nConnection: close\r\n\r\n"
+        );
+        http.write_all(request.as_bytes()).await.unwrap();
+        let mut answer = String::new();
+        drop(timeout(DEADLINE, http.read_to_string(&mut answer)).await);
+        answer
+    };
+    for (kind, number) in [ErrorKind::TimedOut, ErrorKind::StorageFull].into_iter().zip(1..) {
+        let answer = scrub(kind).await;
+        assert!(answer.starts_with("HTTP/1.1 503"), "{answer}");
+        alice.say(&messages(number, alice_id, vec![Body::text("still here")])).await;
+        acked(&mut alice, number).await;
+    }
+    scrub(ErrorKind::Other).await;
+    let ended = timeout(DEADLINE, server.end).await.unwrap().unwrap();
+    assert!(matches!(ended, Err(ServeError::Disk(_))), "{ended:?}");
+}

@@ -313,3 +313,49 @@ fn a_gap_counts_in_each_slot_that_it_touches() {
     sample.state.load(Write::Shards(ShardMap { version: 1, incomplete, ..ShardMap::default() }));
     assert_eq!(seqs.end(&sample.state, Slots::ALL), None);
 }
+
+#[tokio::test]
+async fn a_newer_state_with_unreadable_rows_is_not_called_damaged() {
+    let temp = tempfile::tempdir().unwrap();
+    let (dir, mut sample) = (temp.path().join("data"), Sample::new());
+    let store = embedded::open(&dir, 1, None).unwrap();
+    let founding = sample.found();
+    take(&store, SampleEntry { rows: sample.newer_rows(), ..founding }).await.unwrap();
+    store.close().await.unwrap();
+    drop(store);
+    let place = DataLocation::Directory(dir.clone());
+    let checked = check(&place, &mut io::sink(), &|_| Ok((0, vec![])), false);
+    assert!(matches!(checked, Err(StoreError::NewerFormat(_))), "{checked:?}");
+    assert!(matches!(embedded::open(&dir, 1, None), Err(StoreError::NewerFormat(_))));
+}
+
+/// The newer format is in the cluster's document, or only among the rows of the last flush.
+#[cfg(feature = "mongodb")]
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a MongoDB server: tests/all"]
+async fn a_newer_database_with_unreadable_documents_is_not_called_damaged() {
+    for is_pending in [false, true] {
+        let (database, mut sample) = (Database::fresh(), Sample::new());
+        let store = database.open(1).await.unwrap();
+        take(&store, sample.found()).await.unwrap();
+        store.close().await.unwrap();
+        if is_pending {
+            let meta = sample.newer_rows().remove(0);
+            let binary = |bytes: &[u8]| mongodb::bson::Binary {
+                subtype: mongodb::bson::spec::BinarySubtype::Generic,
+                bytes: bytes.to_vec(),
+            };
+            let meta = doc! { "table": 1, "key": binary(&meta.key), "value": binary(&meta.value) };
+            let pending = doc! { "pending": [meta, { "table": 99 }] };
+            database.edit("applied", doc! {}, Some(pending)).await;
+        } else {
+            let newer = doc! { "format": 999, "registration": "by lottery" };
+            database.edit("cluster", doc! {}, Some(newer)).await;
+        }
+        let place = DataLocation::Database(database.place(1));
+        let look = move || check(&place, &mut io::sink(), &|_| Ok((0, vec![])), false);
+        let checked = tokio::task::spawn_blocking(look).await.unwrap();
+        assert!(matches!(checked, Err(StoreError::NewerFormat(_))), "{checked:?}");
+        assert!(matches!(database.open(1).await, Err(StoreError::NewerFormat(_))));
+    }
+}

@@ -5,9 +5,10 @@ use crate::chat::ids::{ClusterId, MessageId};
 use crate::chat::link::chain_hash;
 use crate::chat::message::Body;
 use crate::chat::shards::Slots;
-use crate::store::Store;
 use crate::store::memory::Memory;
+use crate::store::record::Table;
 use crate::store::samples::{EAST, SECRET, Sample, take, take_all, texts};
+use crate::store::{Store, keeps_deleted_text};
 use crate::wire::stored;
 
 /// Checks that no text is left, and that the exports have the hashes that they had.
@@ -16,6 +17,7 @@ pub(super) async fn check(store: &dyn Store, sample: &Sample) {
     for row in exported(store, None).await {
         assert!(!has_secret(&row.value), "in {:?}", row.table);
     }
+    assert!(!keeps_deleted_text(store, &exported(store, None).await).await.unwrap());
     let page = store.history(sample.conversation(), 1, u64::MAX, 1 << 20).await.unwrap();
     assert!(!page.is_empty() && !page.iter().any(|(_, value)| has_secret(value)));
     let mut hash = [0; 32];
@@ -122,4 +124,15 @@ async fn a_change_reads_no_more_rows_after_many_earlier_ones() {
         }
         assert!(costs[1] > 0 && costs[39] <= costs[1], "{costs:?}");
     }
+}
+
+#[tokio::test]
+async fn deleted_text_in_an_export_is_noticed() {
+    let (store, mut sample) = (Memory::new(1), Sample::new());
+    take_all(&store, sample.secrets()).await;
+    let mut exports = exported(&store, None).await;
+    exports.retain(|row| row.table == Table::Exports);
+    take_all(&store, sample.deletions()).await;
+    store.adopt(exports).await.unwrap();
+    assert!(keeps_deleted_text(&store, &exported(&store, None).await).await.unwrap());
 }

@@ -21,7 +21,9 @@ const LOCK: &str = "lock";
 pub(super) const GUARD: &str = "guard";
 pub(super) const LOG: &str = "log";
 pub(super) const STATE: &str = "state";
-const TITLE: &str = "rustchat data directory, format 1";
+/// The first line of the identity file, which ends with the format of the directory.
+const TITLE: &str = "rustchat data directory, format ";
+const FORMAT: u32 = 1;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct MovedAside {
@@ -108,6 +110,15 @@ pub(super) fn inspect(dir: &Path) -> Result<DirectoryContents, StoreError> {
         }
         Err(error) => return Err(with_path("read", &dir.join(IDENTITY), error).into()),
     };
+    if let Some((format, _)) = checked_lines(&text)
+        && format > FORMAT
+    {
+        return Err(StoreError::NewerFormat(format!(
+            "{} has format {format}, and this program knows formats up to {FORMAT}: run the newer \
+             program",
+            dir.display()
+        )));
+    }
     let identity = parse(&text).ok_or_else(|| corrupt(dir, "the identity file is damaged"))?;
     for (name, is_there) in [(GUARD, dir.join(GUARD).is_file()), (LOG, dir.join(LOG).is_dir())] {
         if !is_there {
@@ -151,7 +162,7 @@ pub(super) fn save(dir: &Path, identity: &Identity) -> io::Result<()> {
 fn print(identity: &Identity) -> String {
     let cluster = identity.cluster.map_or_else(|| "-".to_owned(), |id| id.to_string());
     let text = format!(
-        "{TITLE}\ncluster = {cluster}\ngeneration = {}\nseat = {}\nraft_id = {}\n\
+        "{TITLE}{FORMAT}\ncluster = {cluster}\ngeneration = {}\nseat = {}\nraft_id = {}\n\
          incarnation = {}\n",
         identity.generation,
         identity.node_id,
@@ -162,16 +173,19 @@ fn print(identity: &Identity) -> String {
     format!("{text}checksum = {sum:08x}\n")
 }
 
-fn parse(text: &str) -> Option<Identity> {
+/// The format and the other lines of an identity file, if its checksum is right.
+fn checked_lines(text: &str) -> Option<(u32, std::str::Lines<'_>)> {
     let (body, sum) = text.split_at(text.find("checksum = ")?);
     let sum = sum.strip_prefix("checksum = ")?.trim_end();
     if u32::from_str_radix(sum, 16).ok()? != crc32fast::hash(body.as_bytes()) {
         return None;
     }
     let mut lines = body.lines();
-    if lines.next()? != TITLE {
-        return None;
-    }
+    Some((lines.next()?.strip_prefix(TITLE)?.parse().ok()?, lines))
+}
+
+fn parse(text: &str) -> Option<Identity> {
+    let (_, mut lines) = checked_lines(text).filter(|(format, _)| *format == FORMAT)?;
     let mut value = |name: &str| lines.next()?.strip_prefix(name)?.strip_prefix(" = ");
     let cluster = match value("cluster")? {
         "-" => None,
@@ -324,6 +338,18 @@ mod tests {
             assert_eq!(moved.identity, Some(identity()));
             assert_eq!(moved.to, temp.path().join(format!("data.damaged-{number}")));
             assert!(!dir.exists() && moved.to.join(IDENTITY).exists());
+        }
+    }
+
+    #[test]
+    fn a_newer_directory_is_told_from_a_damaged_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = format!("{TITLE}2\nsomething = new\n");
+        let sum = crc32fast::hash(text.as_bytes());
+        for (sum, is_newer) in [(sum, true), (sum ^ 1, false)] {
+            fs::write(dir.path().join(IDENTITY), format!("{text}checksum = {sum:08x}\n")).unwrap();
+            let error = inspect(dir.path()).err().unwrap();
+            assert_eq!(matches!(error, StoreError::NewerFormat(_)), is_newer, "{error}");
         }
     }
 }

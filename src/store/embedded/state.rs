@@ -14,7 +14,7 @@ use crate::chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
 use crate::limits::WRITE_BUFFER_SYNC;
 use crate::store::record::{Checkpoint, LogId, Row, Table};
 use crate::store::tables::{Tables, is_small};
-use crate::store::{Removal, StoreError, files, tables};
+use crate::store::{Removal, StoreError, files, format, tables};
 use crate::wire::stored;
 use bytes::Bytes;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, LsmError, OwnedWriteBatch, PersistMode};
@@ -158,6 +158,7 @@ impl StateStore {
             .map_err(failed)?;
         let small = || KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE);
         let state = db.keyspace("state", small).map_err(failed)?;
+        format::check(format_of(&state)?)?;
         let generation = match state.get(GENERATION).map_err(failed)? {
             Some(bytes) => {
                 let bytes =

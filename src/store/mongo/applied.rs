@@ -4,10 +4,12 @@
 
 use super::db::Db;
 use super::fence;
-use super::fields::{self, APPLIED, FieldReader, WRITTEN, bytes, hex, int, log_id};
+use super::fields::{
+    self, APPLIED, CLUSTER, FieldReader, INCOMING_STATE, WRITTEN, bytes, hex, int, log_id,
+};
 use super::lease::{Lease, taken_over};
-use crate::store::StoreError;
 use crate::store::record::{Checkpoint, Row, Table};
+use crate::store::{StoreError, format};
 use mongodb::bson::{Bson, Document, doc};
 
 const ID: &str = "applied";
@@ -90,6 +92,21 @@ pub(super) fn checkpoint_fields(checkpoint: &Checkpoint) -> Document {
         "membership": bytes(&checkpoint.membership),
         "membership_at": log_id(checkpoint.membership_id),
     }
+}
+
+/// Refuses a state of a newer format. Its latest row may be in any of three places.
+pub(super) async fn check_format(db: &Db) -> Result<(), StoreError> {
+    let cluster = db.one(CLUSTER, doc! {}, doc! {}).await?.unwrap_or_default();
+    let written = fields::number(&cluster, "format").unwrap_or(0);
+    format::check(u32::try_from(written).unwrap_or(u32::MAX))?;
+    let applied = db.one(APPLIED, doc! { "_id": ID }, doc! {}).await?.unwrap_or_default();
+    let staged = match applied.get_str("install") {
+        Ok(_) => db.one(INCOMING_STATE, doc! { "_id": int(0) }, doc! {}).await?,
+        Err(_) => None,
+    };
+    let pending = applied.get_array(PENDING).into_iter().flatten().filter_map(Bson::as_document);
+    let rows = pending.chain(&staged).filter_map(|document| row(APPLIED, document).ok());
+    format::check_rows(&rows.collect::<Vec<_>>())
 }
 
 /// Reads the document; returns the defaults if there is none.

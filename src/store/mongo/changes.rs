@@ -121,7 +121,9 @@ impl Changes<'_> {
         let (mut all, kind) = (Vec::new(), int(KIND_DELETION.into()));
         for places in places.chunks(IDS_PER_QUERY) {
             let ids = names(places.iter().map(|place| &place.message));
-            let filter = doc! { "refers_to": { "$in": ids }, "kind": kind.clone() };
+            let end = places.iter().map(|place| messages::key(place.conversation, place.seq)).max();
+            let filter =
+                doc! { "refers_to": { "$in": ids }, "kind": kind.clone(), "_id": { "$lt": end } };
             let most = u32::try_from(places.len() + 1).unwrap_or(u32::MAX);
             let mut found = self.some(filter, 1, most).await?;
             if found.len() <= places.len() {
@@ -164,6 +166,12 @@ impl Changes<'_> {
     /// The exports of messages for rooms of other clusters. A message has at most one.
     pub(super) async fn written(self, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
         let mut all = Vec::new();
+        // Most clusters have no exports, and need not send many IDs to learn that.
+        let (any, id) = (doc! {}, doc! { "_id": 1 });
+        if ids.len() > IDS_PER_QUERY && self.db.some(EXPORTS, &any, None, &id, 1).await?.is_empty()
+        {
+            return Ok(all);
+        }
         for ids in ids.chunks(IDS_PER_QUERY) {
             let filter = self.valid.only(doc! { WRITTEN_IDS: { "$in": names(ids) } });
             let fields = doc! {

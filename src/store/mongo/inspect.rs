@@ -81,6 +81,8 @@ async fn read(
     db: &Db,
     node: &Document,
 ) -> Result<(StoreSummary, BTreeMap<u64, LogEntry>, Applied), StoreError> {
+    owner::check_layout(db, node)?;
+    applied::check_format(db).await?;
     let (vote, bounds) = log::read_head(node)?;
     let state = applied::read(db).await?;
     if state.install.is_some() {

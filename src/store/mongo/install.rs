@@ -85,6 +85,11 @@ impl Flush {
     /// Deletes what an unfinished snapshot left.
     pub(super) async fn forget_import(&self) -> Result<(), StoreError> {
         self.forget(&imported()).await?;
+        self.empty_incoming().await
+    }
+
+    /// Deletes the copies of a snapshot's history, which no deletion would reach.
+    pub(super) async fn empty_incoming(&self) -> Result<(), StoreError> {
         self.empty(INCOMING).await?;
         self.empty(INCOMING_EXPORTS).await
     }

@@ -157,6 +157,7 @@ impl Mongo {
         let guard = closed.clone().drop_guard();
         let renewal = Mutex::new(Some(tasks.spawn(renewal)));
 
+        applied::check_format(&db).await?;
         schema::make(&db).await?;
         applied::take(&db, &lease).await?;
         let (log, writer) =
@@ -249,6 +250,8 @@ async fn resume(
         None => {
             if found.importing {
                 flush.forget_import().await?;
+            } else {
+                flush.empty_incoming().await?;
             }
             let mut names = Directory::default();
             for write in flush::load(&flush.db, found.since).await? {

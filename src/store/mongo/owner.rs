@@ -245,6 +245,19 @@ pub(super) fn identity(document: &Document) -> Result<Identity, StoreError> {
     })
 }
 
+/// Refuses a database whose collections a newer program has laid out.
+pub(super) fn check_layout(db: &Db, node: &Document) -> Result<(), StoreError> {
+    let format = FieldReader { collection: NODE, document: node }.number("format")?;
+    if format > FORMAT {
+        return Err(StoreError::NotOurs(format!(
+            "database {} was written by a newer rustchat (format {format}, this one knows \
+             {FORMAT}): run the newer program",
+            db.name()
+        )));
+    }
+    Ok(())
+}
+
 fn check(
     db: &Db,
     found: &Document,
@@ -252,13 +265,7 @@ fn check(
     cluster: Option<ClusterId>,
 ) -> Result<(), StoreError> {
     let name = db.name();
-    let format = FieldReader { collection: NODE, document: found }.number("format")?;
-    if format > FORMAT {
-        return Err(StoreError::NotOurs(format!(
-            "database {name} was written by a newer rustchat (format {format}, this one knows \
-             {FORMAT}): run the newer program"
-        )));
-    }
+    check_layout(db, found)?;
     let stored = identity(found)?;
     if stored.node_id != node_id {
         return Err(StoreError::NotOurs(format!(
