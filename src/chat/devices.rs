@@ -128,7 +128,7 @@ impl State {
     /// Emits the result of a login. Emits nothing for a repeated login that a later one has
     /// replaced.
     fn emit_login_result(
-        &self,
+        &mut self,
         changes: &mut Changes,
         device: DeviceId,
         session: LoginId,
@@ -139,6 +139,7 @@ impl State {
                 if row.session == session {
                     let (user, epoch) = (row.user, row.epoch);
                     changes.events.push(Event::Attached { device, user, session, epoch });
+                    self.skip_lost_numbers_of_irc(changes, device);
                 }
             }
             (Ok(()), None) => {}

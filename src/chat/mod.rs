@@ -16,6 +16,7 @@ pub mod refusal;
 pub(crate) mod room_limits;
 pub(crate) mod rooms;
 pub mod search;
+pub(crate) mod send_numbers;
 pub mod shards;
 pub mod space;
 pub mod state;

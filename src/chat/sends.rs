@@ -102,6 +102,7 @@ impl State {
         id: ConversationId,
         bodies: &[Body],
     ) {
+        self.skip_lost_numbers(changes, device);
         let Some(known) = self.devices.get_mut(&device).filter(|_| !bodies.is_empty()) else {
             return;
         };

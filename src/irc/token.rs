@@ -1,13 +1,8 @@
-//! The devices of IRC clients: one for each token, and a few for logins with the password.
+//! The tokens of IRC clients, each of which is a device.
 
 use crate::chat::ids::DeviceId;
-use crate::chat::write::User;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-
-/// Number of devices that a user's password logins rotate through. With a single one, two clients
-/// would keep disconnecting each other; a new one for each connection would grow the state.
-const PASSWORD_DEVICES: u8 = 8;
 
 /// What an IRC client sends as its password.
 pub(crate) struct DeviceToken {
@@ -32,15 +27,4 @@ impl DeviceToken {
     pub(crate) fn text(&self) -> String {
         URL_SAFE_NO_PAD.encode([&self.device.0[..], &self.secret[..]].concat())
     }
-}
-
-/// The IDs are derived from the salted password hash, so no other user can claim them first.
-pub(super) fn password_devices(user: &User) -> impl Iterator<Item = DeviceId> {
-    (0..PASSWORD_DEVICES).map(|slot| {
-        let mut hasher = blake3::Hasher::new_derive_key("rustchat 2026 IRC password device v1");
-        hasher.update(&[slot]).update(&user.id.number.to_be_bytes());
-        let mut id = [0; 16];
-        hasher.update(user.password_hash.as_bytes()).finalize_xof().fill(&mut id);
-        DeviceId(id)
-    })
 }

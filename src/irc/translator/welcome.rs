@@ -8,7 +8,7 @@ use crate::chat::state::State;
 use crate::irc::capabilities::Cap;
 use crate::irc::numeric::*;
 use crate::irc::query::Query;
-use crate::irc::token::password_devices;
+use crate::chat::send_numbers::password_devices;
 use crate::limits;
 use crate::wire::message::{ClientMsg, Cursor};
 use std::ops::Bound;

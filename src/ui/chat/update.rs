@@ -16,6 +16,7 @@ use super::{pages, preferences, presence, rooms, search, selection, status, targ
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::mentions::Mentions;
 use crate::chat::message::{Body, KIND_DELETION, KIND_TEXT, Run};
+use crate::chat::name::UserName;
 use crate::client::{
     ClientError, ClientEvent, Connection, FoundUser, LocalId, Presence, PresenceSettings,
     Recipient, Saved, WaitingMessage,
@@ -436,14 +437,16 @@ pub(super) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
 /// the run shows as deleted from the input history.
 pub(super) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(u64, Message)> {
     let (me, own, cluster) = (model.me, model.name.clone(), model.cluster_name.clone());
-    let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster);
-    let is_named = |found: &Mentions| {
-        found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
-    };
     let Some(chat) = model.chat_mut(key) else { return Vec::new() };
     if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
         chat.names.insert(run.sender, run.sender_name.clone());
     }
+    // Users from before and after a restore have different cluster IDs, but names without an `@`.
+    let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster)
+        || UserName::exact(&chat.name_of(run.sender)).is_ok();
+    let is_named = |found: &Mentions| {
+        found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
+    };
     let (mut messages, mut deleted) = (Vec::new(), Vec::new());
     for (seq, body) in (run.first_seq..).zip(&run.bodies) {
         let content = chat.content(is_named, run.sender, body);

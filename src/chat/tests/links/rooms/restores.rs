@@ -3,12 +3,13 @@
 use super::super::{following, messages};
 use super::{Cluster, restored};
 use crate::chat::command::{
-    AccountCommand, AddRemoteUser, ChangeUser, Command, Register, UserAction,
+    AccountCommand, AddDevice, AddRemoteUser, ChangeUser, Command, Register, UserAction,
 };
 use crate::chat::ids::{ClusterId, DeviceId, LoginId, UserId};
 use crate::chat::link::{Export, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN};
 use crate::chat::name::UserName;
 use crate::chat::scripts::seeds;
+use crate::chat::send_numbers::password_devices;
 use crate::chat::state::{FORMAT, SHARDS_FORMAT};
 use crate::chat::write::RoomRole::{Invited, Member};
 use bytes::Bytes;
@@ -218,4 +219,22 @@ fn a_deleted_user_gets_no_messages_until_a_restore_brings_them_back() {
     exchange(&mut west, &mut east);
     assert_eq!(east.count("welcome back"), 1);
     assert_eq!(west.state.name_of(erin), "user1@c2");
+}
+
+#[test]
+fn an_irc_client_does_not_reuse_numbers_that_a_restore_has_lost() {
+    let (mut west, mut east) = (founded(1, FORMAT), founded(2, FORMAT));
+    connect(&mut west, &mut east);
+    let (user, backup) = (west.user(1), west.clone());
+    let device = password_devices(west.state.user(user).unwrap()).next().unwrap();
+    for (number, text) in [(5, "before"), (6, "after")] {
+        let (token_hash, device_key, session) = ([7; 32], Bytes::new(), LoginId([number; 16]));
+        let add = AddDevice { user, device, token_hash, device_key, session, after: 0, passwords: 0 };
+        west.apply(vec![Command::AddDevice(add)]);
+        west.write(device, &east, "user1", text);
+        exchange(&mut west, &mut east);
+        assert_eq!(east.count(text), 1, "{text}");
+        west = restored(&backup, number);
+        east.connect(&west);
+    }
 }
