@@ -95,6 +95,7 @@ fn link(link: &LinkState) -> Value {
         "imported": view.imported,
         "oldest_seconds": link.oldest.map(|oldest| oldest.as_secs_f64()),
         "queued": link.queued,
+        "refused": link.refused,
         "rtt_seconds": micros(view.round_trip_us),
         "state": link.state.word(),
         "theirs": view.theirs,
@@ -137,6 +138,7 @@ fn node(rows: &[NodeReport], index: usize, judgement: &Judgement) -> Value {
         (&mut node, raft(row.fresh(), judgement.lag(rows, index)))
     {
         node.extend(raft);
+        node.insert("moved_aside".to_owned(), json!(row.fresh().map(|_| &row.details.old_data)));
     }
     node
 }

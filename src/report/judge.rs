@@ -163,6 +163,9 @@ pub(crate) fn judge(rows: &[NodeReport]) -> Judgement {
     if links.iter().any(LinkState::is_down) {
         judgement.reasons.insert(Reason::LinkDown);
     }
+    if links.iter().any(|link| link.is_open() && link.has_undelivered) {
+        judgement.reasons.insert(Reason::LinkTurnedDown);
+    }
     judgement.reasons.extend(shards::sharded(rows).into_iter().flat_map(shards::reasons));
     if is_split(&statuses) {
         judgement.reasons.insert(Reason::SplitView);

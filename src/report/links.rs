@@ -3,12 +3,16 @@
 //! position from whichever node that cluster pulls from.
 
 use super::NodeReport;
+use crate::chat::text::printable;
 use crate::wire::code::{LinkConnection, LinkTrust};
 use crate::wire::statement::{LinkView, Status};
+use crate::wire::status_details::LinkDetails;
 use std::time::Duration;
 
 /// A cluster that has sent no announcement for this long is silent.
 const SILENT: Duration = Duration::from_secs(180);
+/// A direct message that was turned down is a problem for this time; its count stays.
+const UNDELIVERED: Duration = Duration::from_secs(900);
 
 /// The state of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +64,10 @@ pub(crate) struct LinkState {
     pub oldest: Option<Duration>,
     /// Time since the cluster was last heard from.
     pub heard: Duration,
+    /// Number of local users' messages that the other cluster has turned down.
+    pub refused: u64,
+    /// Whether either cluster has recently turned down a direct message of the other.
+    pub has_undelivered: bool,
 }
 
 impl LinkState {
@@ -76,6 +84,16 @@ impl LinkState {
             && matches!(self.state, LinkCondition::Down | LinkCondition::Silent)
     }
 
+    /// What the two clusters have turned down, if anything.
+    #[must_use]
+    pub(crate) fn turned_down(&self) -> Option<String> {
+        let (name, there, here) = (printable(self.name()), self.refused, self.view.turned_down);
+        let there = (there > 0).then(|| format!("messages from here turned down there: {there}"));
+        let here = (here > 0).then(|| format!("messages and updates turned down here: {here}"));
+        let both: Vec<_> = there.into_iter().chain(here).collect();
+        (!both.is_empty()).then(|| format!("{name}: {}", both.join("; ")))
+    }
+
     /// The cluster's local name (the one after `@`), or the name that it announces.
     #[must_use]
     pub(crate) fn name(&self) -> &str {
@@ -87,22 +105,23 @@ impl LinkState {
 #[must_use]
 pub(crate) fn links(rows: &[NodeReport]) -> Vec<LinkState> {
     let fresh = || rows.iter().filter_map(NodeReport::fresh);
-    let Some(newest) = fresh().max_by_key(|s| (s.generation, s.applied, s.term)) else {
-        return Vec::new();
-    };
-    newest.clusters.iter().map(|view| link(newest, view, fresh())).collect()
+    let reports = rows.iter().filter_map(|row| Some((row.fresh()?, &row.details.links)));
+    let newest = reports.max_by_key(|(s, _)| (s.generation, s.applied, s.term));
+    let Some((newest, details)) = newest else { return Vec::new() };
+    newest.clusters.iter().map(|view| link(newest, view, details, fresh())).collect()
 }
 
 /// The links as seen by a single node.
 #[must_use]
 pub(crate) fn of_node(status: &Status) -> Vec<LinkState> {
     let alone = || std::iter::once(status);
-    status.clusters.iter().map(|view| link(status, view, alone())).collect()
+    status.clusters.iter().map(|view| link(status, view, &[], alone())).collect()
 }
 
 fn link<'a>(
     newest: &Status,
     view: &LinkView,
+    details: &[LinkDetails],
     all: impl Iterator<Item = &'a Status> + Clone,
 ) -> LinkState {
     let mut merged = view.clone();
@@ -129,7 +148,13 @@ fn link<'a>(
         _ => merged.taken_ms.map(Duration::from_millis),
     });
     let heard = Duration::from_millis(newest.now_ms.saturating_sub(view.heard_at_ms));
-    LinkState { state: state(&merged, heard), view: merged, queued, oldest, heard }
+    let details = details.iter().find(|details| details.cluster == view.cluster);
+    let refused = details.map_or(0, |details| details.refused);
+    let undelivered_ms = details.map_or(0, |details| details.undelivered_ms);
+    let since = Duration::from_millis(newest.now_ms.saturating_sub(undelivered_ms));
+    let has_undelivered = undelivered_ms > 0 && since < UNDELIVERED;
+    let state = state(&merged, heard);
+    LinkState { state, view: merged, queued, oldest, heard, refused, has_undelivered }
 }
 
 fn state(view: &LinkView, heard: Duration) -> LinkCondition {

@@ -49,6 +49,8 @@ pub(crate) enum Reason {
     LinkStopped,
     /// A trusted cluster cannot be reached.
     LinkDown,
+    /// This cluster or a linked one has recently turned down a direct message of the other.
+    LinkTurnedDown,
     /// The leader changes often.
     Flapping,
     /// The node's certificate expires soon, or has expired.
@@ -69,7 +71,7 @@ pub(crate) enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub(crate) const ALL: [Self; 30] = [
+    pub(crate) const ALL: [Self; 31] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -92,6 +94,7 @@ impl Reason {
         Self::ApplyBacklog,
         Self::LinkStopped,
         Self::LinkDown,
+        Self::LinkTurnedDown,
         Self::Flapping,
         Self::CertExpiring,
         Self::TlsCertExpiring,
@@ -128,6 +131,7 @@ impl Reason {
             Self::ApplyBacklog => "apply_backlog",
             Self::LinkStopped => "link_stopped",
             Self::LinkDown => "link_down",
+            Self::LinkTurnedDown => "link_turned_down",
             Self::Flapping => "flapping",
             Self::CertExpiring => "cert_expiring",
             Self::TlsCertExpiring => "tls_cert_expiring",
@@ -167,8 +171,9 @@ impl Reason {
             }
             Self::Lagging => "it is catching up, or too slow",
             Self::ApplyBacklog => "it applies entries more slowly than they are committed",
-            Self::LinkStopped => "ask that cluster's administrator, then `link resume`",
+            Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
+            Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
             Self::Flapping => "the leader changes often: check disks and network",
             Self::CertExpiring => "renew its key: `keys node ID --renew`",
             Self::TlsCertExpiring => "renew the files in tls_cert and tls_key",

@@ -38,6 +38,13 @@ pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
         }
         None => "last backup: none known".to_owned(),
     });
+    for row in rows.iter().filter(|row| row.fresh().is_some() && !row.details.old_data.is_empty()) {
+        lines.push(format!(
+            "moved aside on {}: {}; deleted text stays there until you delete it",
+            row.name(),
+            printable(&row.details.old_data.join(", "))
+        ));
+    }
     lines
 }
 

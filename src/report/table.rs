@@ -31,6 +31,7 @@ pub(crate) fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         Reason::Flapping,
         Reason::LinkStopped,
         Reason::LinkDown,
+        Reason::LinkTurnedDown,
     ];
     for reason in whole.into_iter().filter(|reason| judgement.reasons.contains(reason)) {
         text += &format!("\n{}: {}", reason.code(), reason.advice());
@@ -60,13 +61,17 @@ fn waits_for_upgrade(nodes: &[NodeReport]) -> bool {
     is_missing && fresh().any(|s| s.format > 0 && s.format < known)
 }
 
-/// One line with all trusted links; empty if there are none.
+/// A line with all trusted links, and one for each that has turned something down.
 fn links(nodes: &[NodeReport]) -> String {
     let all = super::links::links(nodes);
     let open = all.iter().filter(|link| link.is_open());
-    let words: Vec<_> =
-        open.map(|link| format!("{} {}", printable(link.name()), link.state.word())).collect();
-    if words.is_empty() { String::new() } else { format!("\nlinks: {}", words.join(", ")) }
+    let words: Vec<_> = open
+        .clone()
+        .map(|link| format!("{} {}", printable(link.name()), link.state.word()))
+        .collect();
+    let first = (!words.is_empty()).then(|| format!("\nlinks: {}", words.join(", ")));
+    let turned_down = open.filter_map(|link| Some(format!("\nlink {}", link.turned_down()?)));
+    first.into_iter().chain(turned_down).collect()
 }
 
 fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {

@@ -10,6 +10,7 @@ use crate::chat::ids::ClusterId;
 use crate::wire::message::ServerAddress;
 use crate::wire::shard_status::ShardStatus;
 use crate::wire::statement::{LinkView, MemberView, Status};
+use crate::wire::status_details::LinkDetails;
 use bytes::Bytes;
 use std::time::Duration;
 
@@ -205,6 +206,27 @@ fn linked(trust: &str, line: &str) -> Vec<NodeReport> {
     vec![row(1, "follower", "idle"), row(2, "leader", line), row(3, "follower", "idle")]
 }
 
+/// The linked cluster has turned down two messages, the last one this long ago.
+fn turned_down(ago_ms: u64) -> Vec<NodeReport> {
+    let details = LinkDetails { cluster: ClusterId([9; 16]), refused: 2, undelivered_ms: 1 };
+    let mut rows = linked("trusted", "up");
+    for row in &mut rows {
+        row.details.links = vec![details];
+        row.status.as_mut().unwrap().now_ms = 1 + ago_ms;
+    }
+    rows
+}
+
+#[test]
+fn turned_down_messages_and_old_data_are_named_in_a_healthy_cluster() {
+    let mut rows = turned_down(3_600_000);
+    rows[2].details.old_data = vec!["/data/3.damaged-1".to_owned()];
+    let text = table(&rows, &judge(&rows));
+    for part in ["all is well", "turned down there: 2", "aside on n3: /data/3.damaged-1;"] {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+}
+
 #[test]
 fn link_state_comes_from_the_leader_and_progress_from_any_server() {
     let mut rows = linked("trusted", "up");
@@ -373,6 +395,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::CopiesMissing => sharded(&ShardStatus::example(3, &["0123", "0123", "2"])),
         Reason::LinkStopped => linked("stopped", "idle"),
         Reason::LinkDown => linked("trusted", "down"),
+        Reason::LinkTurnedDown => turned_down(1_000),
         Reason::Flapping => third(&|s| s.elections.changes_15m = 4),
         Reason::ClockSkew => {
             let mut rows = third(&|_| {});

@@ -103,8 +103,8 @@ pub(super) fn current(ctx: &ServerContext) -> Status {
 }
 
 #[must_use]
-pub(super) fn details(_ctx: &ServerContext) -> StatusDetails {
-    StatusDetails {}
+pub(super) fn details(ctx: &ServerContext) -> StatusDetails {
+    StatusDetails { links: status::link_details(ctx), ..StatusDetails::default() }
 }
 
 /// The status with the events after this ID, as many as fit into one answer.

@@ -189,6 +189,32 @@ fn restore(cluster: &mut Cluster, backup: &str) {
     cluster.leader();
 }
 
+#[test]
+fn a_message_to_a_user_whom_a_restore_has_lost_is_reported() {
+    let west = Cluster::setup().named("west").start(1);
+    let mut east = Cluster::setup().named("east").start(1);
+    west.leader();
+    east.leader();
+    trust(&west, &east);
+    trust(&east, &west);
+    let backup = back_up(&east, "east.backup");
+    let alice = west.person("alice");
+    east.person("bob").register();
+    alice.send("bob@east", &["are you there?"]);
+    restore(&mut east, &backup);
+    west.done(&["link", "trust", "east", "--fingerprint", &east.fingerprint()]);
+    let tail = alice.tail();
+    wait_until(SOON, "alice is told", || {
+        tail.said().iter().any(|said| said.text.contains("Not delivered: east")).then_some(())
+    });
+    for (cluster, count) in [(&west, "turned down there: 1"), (&east, "turned down here: 1")] {
+        let status = String::from_utf8(cluster.rustchat(&["status"]).stdout).unwrap();
+        assert!(status.contains(count) && status.contains("link_turned_down"), "{status}");
+        assert!(cluster.done(&["link", "list"]).contains(count));
+    }
+    west.done(&["backup", "verify", &back_up(&west, "west.backup")]);
+}
+
 /// More restores than a welcome for older programs has IDs.
 #[test]
 fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {

@@ -113,6 +113,13 @@ fn table(rows: &[NodeReport]) -> String {
     for link in all.iter().filter(|link| !link.view.why.is_empty()) {
         lines.push(format!("{}: {}", link.name(), link.view.why));
     }
+    lines.extend(all.iter().filter_map(LinkState::turned_down));
+    let is_ambiguous =
+        |link: &&LinkState| all.iter().filter(|other| other.name() == link.name()).count() > 1;
+    for link in all.iter().filter(is_ambiguous) {
+        let (name, state, id) = (link.name(), link.state.word(), link.view.cluster);
+        lines.push(format!("{} ({state}) has the ID {id}", printable(name)));
+    }
     lines.join("\n")
 }
 

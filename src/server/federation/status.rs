@@ -7,6 +7,7 @@ use crate::server::context::ServerContext;
 use crate::tls::Fingerprint;
 use crate::wire::code::{LinkConnection, LinkTrust};
 use crate::wire::statement::LinkView;
+use crate::wire::status_details::LinkDetails;
 
 /// All known clusters, ordered by their numbers.
 #[must_use]
@@ -15,6 +16,16 @@ pub(crate) fn link_views(ctx: &ServerContext) -> Vec<LinkView> {
     ctx.setup
         .state
         .read(|r| r.state.links().map(|l| link_view(&r.state, l, &statuses.of(l.number))).collect())
+}
+
+#[must_use]
+pub(crate) fn link_details(ctx: &ServerContext) -> Vec<LinkDetails> {
+    let details = |&Link { cluster, refused, undelivered_ms, .. }: &Link| LinkDetails {
+        cluster,
+        refused,
+        undelivered_ms,
+    };
+    ctx.setup.state.read(|r| r.state.links().map(details).collect())
 }
 
 fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {

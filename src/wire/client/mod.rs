@@ -53,6 +53,8 @@ const SERVER_BOUNDS: &[weigh::Bound] = &[
     (&[4, 37], limits::STATUS_ITEMS, "number of events"),
     (&[4, 40], limits::STATUS_ITEMS, "number of clusters"),
     (&[4, 70, 6], limits::STATUS_ITEMS, "number of holders"),
+    (&[4, 80, 10], limits::STATUS_ITEMS, "number of clusters"),
+    (&[4, 80, 11], limits::STATUS_ITEMS, "number of old copies"),
     (&[7, 1], limits::STATUS_ITEMS, "number of groups"),
     (&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
     (&[8, 1], limits::STATUS_ITEMS, "number of conversations"),

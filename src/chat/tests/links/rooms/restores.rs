@@ -229,7 +229,8 @@ fn an_irc_client_does_not_reuse_numbers_that_a_restore_has_lost() {
     let device = password_devices(west.state.user(user).unwrap()).next().unwrap();
     for (number, text) in [(5, "before"), (6, "after")] {
         let (token_hash, device_key, session) = ([7; 32], Bytes::new(), LoginId([number; 16]));
-        let add = AddDevice { user, device, token_hash, device_key, session, after: 0, passwords: 0 };
+        let add =
+            AddDevice { user, device, token_hash, device_key, session, after: 0, passwords: 0 };
         west.apply(vec![Command::AddDevice(add)]);
         west.write(device, &east, "user1", text);
         exchange(&mut west, &mut east);
