@@ -7,23 +7,25 @@ use super::Machine;
 use super::batching::Proposals;
 use super::context::{Leader, NodeContext, node_id_of};
 use bytes::Bytes;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// How often the leader checks whether all members know a higher format.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The log items that raise the state to each format that this program knows.
+/// The log items that raise the state to each format that this program knows. Format 1 has none:
+/// every state begins with it, and version 0.1.0 would stop at such an item.
 #[derive(Clone, Debug)]
-pub(super) struct FormatItems(Vec<Bytes>);
+pub(super) struct FormatItems(BTreeMap<u32, Bytes>);
 
 impl FormatItems {
     pub(super) fn new(machine: &dyn Machine, highest: u32) -> Self {
-        Self((1..=highest).map(|format| machine.format_item(format)).collect())
+        Self((2..=highest).map(|format| (format, machine.format_item(format))).collect())
     }
 
     pub(super) fn get(&self, format: u32) -> Option<Bytes> {
-        self.0.get(usize::try_from(format).ok()?.checked_sub(1)?).cloned()
+        self.0.get(&format).cloned()
     }
 }
 
