@@ -44,7 +44,10 @@ fn with_one_log_left() -> (Sharded, History, Messages) {
     let earlier = history.messages.clone();
     history.write(&cluster, 1, 2);
     cluster.add(4, 0);
+    // Server 2 has missed the new members, and finds them only through its `nodes.conf`.
+    std::fs::copy(cluster.home().join("nodes-4.conf"), cluster.conf()).unwrap();
     cluster.add(5, 0);
+    std::fs::copy(cluster.home().join("nodes-5.conf"), cluster.conf()).unwrap();
     cluster.eventually(&["member", "remove", "1", "--yes"]);
     cluster.node(1).ended(SOON);
     (cluster, history, earlier)
