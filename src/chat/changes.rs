@@ -6,7 +6,7 @@ use super::ids::{ConversationId, DeviceId, Group, UserId};
 use super::link::{Export, Exported, LinkNumber};
 use super::message::Run;
 use super::state::State;
-use super::write::{SentIndex, Write};
+use super::write::{Room, SentIndex, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
@@ -57,7 +57,7 @@ impl Changes {
         let links = self.links.iter().filter_map(|number| state.links.get(number));
         writes.extend(links.cloned().map(Write::Link));
         let rooms = self.rooms.iter().filter_map(|id| state.room(*id));
-        writes.extend(rooms.map(|room| Write::Room(room.row.clone())));
+        writes.extend(rooms.map(|room| Write::Room(Room::clone(&room.row))));
         let members = self.room_members.iter();
         let members = members.filter_map(|(room, user)| state.room(*room)?.member(*user));
         writes.extend(members.cloned().map(Write::RoomMember));

@@ -106,7 +106,7 @@ impl State {
     }
 
     /// Counts a row that this entry has added against the limit of the user who caused it.
-    fn note_adder(&mut self, id: ConversationId, user: UserId, added_by: Option<u64>) {
+    fn note_adder(&mut self, id: ConversationId, user: UserId, added_by: Option<u32>) {
         if let Some((added_by, row)) =
             added_by.zip(self.room(id).and_then(|room| room.member(user)))
         {

@@ -287,7 +287,7 @@ impl State {
             Some(1) => Some((row.id, RoomSetting::Private(true))),
             _ => row.default.then_some((row.id, RoomSetting::Default(false))),
         };
-        let open = self.rooms.values().map(|room| &room.row).filter(is_own).filter_map(missing);
+        let open = self.rooms.values().map(|room| &*room.row).filter(is_own).filter_map(missing);
         let author = Author { user: None, change: ChangeId::default() };
         for (id, setting) in open.collect::<Vec<_>>() {
             self.put_setting(changes, author, id, &setting);

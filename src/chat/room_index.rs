@@ -30,7 +30,7 @@ pub(super) struct RoomIndex {
     /// Those among them that are in ended rooms.
     pub ended_rows: usize,
     /// Rows by [`RoomMember::added_by`].
-    pub added: Counts<u64>,
+    pub added: Counts<u32>,
 }
 
 /// Has no entries for 0, so that equal counts are equal values.
@@ -92,7 +92,7 @@ impl State {
         let id = row.id;
         self.index_room(id, Step::Remove);
         match self.rooms.get_mut(&id) {
-            Some(room) => room.row = row,
+            Some(room) => *room.row = row,
             None => drop(self.rooms.insert(id, RoomState::new(row))),
         }
         self.index_room(id, Step::Add);

@@ -164,13 +164,13 @@ impl State {
         user: Option<UserId>,
         room: &RoomState,
         other: UserId,
-    ) -> Result<Option<u64>, Refusal> {
+    ) -> Result<Option<u32>, Refusal> {
         let adds = self.guards_rooms() && room.member(other).is_none();
-        match user.filter(|user| adds && *user != other) {
-            Some(user) if self.room_index.added.of(user.number) >= limits::USER_ADDED_ROWS => {
+        match user.filter(|user| adds && *user != other).map(|user| user.number as u32) {
+            Some(own) if self.room_index.added.of(own) >= limits::USER_ADDED_ROWS => {
                 Err(Refusal::RoomFull)
             }
-            user => Ok(user.map(|user| user.number)),
+            added_by => Ok(added_by),
         }
     }
 }

@@ -9,7 +9,8 @@ use std::sync::Arc;
 /// A room with everybody who is in it, was in it, or is invited to it or banned from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoomState {
-    pub row: Room,
+    /// Boxed, because the nodes of the map of rooms are half empty.
+    pub row: Box<Room>,
     /// Sorted by user.
     members: Vec<RoomMember>,
     /// The users who are in the room now, sorted. Events share this list.
@@ -21,7 +22,7 @@ pub struct RoomState {
 impl RoomState {
     #[must_use]
     pub fn new(row: Room) -> Self {
-        Self { row, members: Vec::new(), present: Arc::default(), owners: 0 }
+        Self { row: Box::new(row), members: Vec::new(), present: Arc::default(), owners: 0 }
     }
 
     /// A user's row, even if they have left or are only invited.

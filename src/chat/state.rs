@@ -11,7 +11,7 @@ use super::name::{RoomName, UserName};
 use super::room_index::RoomIndex;
 use super::rooms::{ListedRoom, RoomState};
 use super::shards::ShardMap;
-use super::write::{self, Conversation, Mark, Meta, Sent, User, Write};
+use super::write::{self, Conversation, Mark, Meta, Room, Sent, User, Write};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
@@ -191,7 +191,7 @@ impl State {
             .chain(marks.map(Write::Mark))
             .chain(sent.cloned().map(Write::Sent))
             .chain(self.links.values().cloned().map(Write::Link))
-            .chain(self.rooms.values().map(|room| Write::Room(room.row.clone())))
+            .chain(self.rooms.values().map(|room| Write::Room(Room::clone(&room.row))))
             .chain(room_members.map(Write::RoomMember))
             .chain((self.shards.version > 0).then(|| Write::Shards(self.shards.clone())))
     }

@@ -432,8 +432,8 @@ pub struct RoomMember {
     /// cannot undo the other. All zero: none.
     pub changes: [ChangeId; 2],
     /// Number of the user whose invitation or ban added this row; 0 if none did, and once its user
-    /// has joined.
-    pub added_by: u64,
+    /// has joined. Only the low 32 bits, which fit into the row's padding.
+    pub added_by: u32,
     /// In a copy: the user has joined without an invitation, and the owner has not answered yet.
     pub is_unconfirmed: bool,
 }

@@ -245,7 +245,7 @@ async fn set_all(ctx: &ServerContext, wanted: &SetRequest) -> Result<String, Adm
             return Err(AdminError::refused(Refusal::LocalOnly.to_string()));
         }
         r.state.check_settings(&room.row, &settings).map_err(explain)?;
-        Ok((room.row.clone(), is_open_to_clusters(room)))
+        Ok((Room::clone(&room.row), is_open_to_clusters(room)))
     })?;
     let id = before.0.id;
     for setting in settings {

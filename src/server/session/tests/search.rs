@@ -150,7 +150,7 @@ fn random_order(rng: &mut StdRng, server: &Server) -> SearchOrder {
 #[test]
 fn a_search_finds_what_reading_everything_finds() {
     let (mut exact, mut found) = (0, 0);
-    seeds(600, |rng| {
+    seeds(900, |rng| {
         let log: Vec<_> = scripts::log(rng, 80).into_iter().map(|(_, entry)| entry).collect();
         let mut server = Server::new(1);
         // In half of the cases, the log goes on during the search: users leave rooms.

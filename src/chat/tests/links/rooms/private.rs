@@ -69,7 +69,7 @@ fn opening_a_room_reveals_nothing_earlier_in_its_copy() {
 #[test]
 fn the_rooms_of_one_user_take_only_a_part_of_a_link() {
     let (mut west, east) = pair();
-    let shared = west.room().row.clone();
+    let shared = Room::clone(&west.room().row);
     for number in 1..limits::USER_LINK_ROOMS as u64 {
         let name = RoomName::exact(&format!("r{number}")).ok();
         let id = ConversationId(100 + number);
