@@ -137,7 +137,11 @@ impl Refusal {
         ),
         (Self::NotAllowed, 23, "only the room's owners or moderators may do this"),
         (Self::Banned, 24, "you are banned from this room: ask one of its moderators"),
-        (Self::RoomFull, 25, "there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)"),
+        (
+            Self::RoomFull,
+            25,
+            "there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",
+        ),
         (Self::TopicInvalid, 26, "a topic is one line of at most 400 bytes"),
         (Self::Archived, 27, "this room is archived: it can only be read"),
         (Self::RoomChanged, 28, "somebody else changed the room just now: check it and try again"),

@@ -6,7 +6,7 @@ use super::events::notice;
 use super::keys::{self, open};
 use super::model::{Chat, Model, Scroll};
 use super::rooms::join;
-use super::update::{Effect, write};
+use super::update::Effect;
 use super::{attention, intent_commands as intent, preferences, presence, queue, search};
 use super::{room_commands as rooms, text_commands as text};
 use super::{status, switcher};
@@ -188,13 +188,18 @@ fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), S
         model.show_info(format!("Offline: your message to {name} is sent when a server answers"));
     }
     // Open the conversation even if the user is unknown: what is typed next belongs there.
-    let key = model.chat_for(&Recipient::Named(name.clone()));
+    let key = model.chat_named(&name);
     open(model, key);
     if is_room {
         join(model, &name, effects);
     }
     model.confirmation = None;
-    write(model, key, texts.into_iter().map(Body::text).collect(), effects);
+    // By name: the conversation's title is old if a rename was missed while offline.
+    if let Some(chat) = model.chat_mut(key).filter(|_| !texts.is_empty()) {
+        chat.scroll = Scroll::Bottom;
+        let bodies = texts.into_iter().map(Body::text).collect();
+        effects.push(Effect::Write { chat: key, to: Recipient::Named(name), bodies });
+    }
     Ok(())
 }
 

@@ -269,6 +269,23 @@ impl Model {
         }
     }
 
+    /// The conversation for a name that the user has typed. Servers report renames only for the
+    /// conversations that they list, so for any other the name is looked up again.
+    pub(super) fn chat_named(&mut self, name: &str) -> ChatKey {
+        let key = self.chat_for(&Recipient::Named(name.to_owned()));
+        let is_ready = self.ready();
+        if let Some(chat) =
+            self.chat_mut(key).filter(|chat| chat.is_empty() && chat.wanted.is_none())
+            && (chat.members.is_empty() && chat.room.is_none())
+            && (is_ready || chat.id.is_none())
+        {
+            (chat.id, chat.peer) = (None, None);
+            chat.wanted =
+                Some(UnresolvedName { name: name.to_owned(), asked: false, missing: false });
+        }
+        key
+    }
+
     /// Adds a conversation of which only the ID is known.
     pub(super) fn add_untitled(&mut self, id: ConversationId) -> ChatKey {
         let key = self.add("…".to_owned());
@@ -287,7 +304,9 @@ impl Model {
             }
             (None, None) => name.starts_with('#') && c.title == name,
         };
-        self.chats.iter().find(is).map(|chat| chat.key)
+        // The name of a conversation that no server lists may be out of date.
+        let is_listed = |c: &Chat| c.is_joined() && (c.room.is_some() || !c.members.is_empty());
+        self.chats.iter().filter(is).min_by_key(|chat| !is_listed(chat)).map(|chat| chat.key)
     }
 
     pub(super) fn add(&mut self, title: String) -> ChatKey {

@@ -12,7 +12,7 @@ use crate::chat::message::{Body, KIND_NOTE};
 use crate::chat::note::Note;
 use crate::chat::refusal::Refusal;
 use crate::chat::write::RoomRole;
-use crate::client::{ClientError, Connection, Recipient};
+use crate::client::{ClientError, Connection};
 use crate::limits;
 use crate::wire::message::{ConversationInfo, RoomInfo};
 
@@ -213,7 +213,7 @@ pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
 
 /// Opens a room, and joins it if the user is not in it.
 pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
-    let key = model.chat_for(&Recipient::Named(name.to_owned()));
+    let key = model.chat_named(name);
     keys::open(model, key);
     let is_ready = model.ready();
     let Some(chat) = model.chat_mut(key) else { return };

@@ -3,6 +3,7 @@
 mod attention;
 mod hostile;
 mod intents;
+mod names;
 mod pages;
 mod plain;
 mod presence;

@@ -8,7 +8,7 @@ use super::{intent, keys};
 use crate::chat::ids::{ConversationId, MessageId};
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
-use crate::client::{ClientError, FoundUser, LocalId, WaitingMessage, WaitingState};
+use crate::client::{ClientError, FoundUser, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
 
 /// The event with a message's outcome arrives within this time after the message left the outbox.
@@ -27,6 +27,11 @@ pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
     }
     for message in all {
         let key = model.chat_for(&message.to);
+        if matches!(message.to, Recipient::Named(_)) {
+            // The name may have passed to another conversation while the message waited.
+            let others = model.chats.iter_mut().filter(|chat| chat.key != key);
+            others.for_each(|chat| drop(chat.pending.remove(&message.id)));
+        }
         let refusal = match message.state {
             WaitingState::Failed(refusal) => Some(refusal),
             _ => None,
@@ -95,7 +100,9 @@ pub(super) fn on_committed(
             continue;
         };
         chat.id = chat.id.or(Some(conversation));
-        let Some(pending) = chat.pending.remove(id) else { continue };
+        // If its name led elsewhere, the message arrives there like any other.
+        let pending = chat.pending.remove(id).filter(|_| chat.id == Some(conversation));
+        let Some(pending) = pending else { continue };
         chat.note_written(seq, pending.at_ms);
         // A change is added by the event that follows, which has its content.
         if !pending.is_change {

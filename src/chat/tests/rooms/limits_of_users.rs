@@ -100,7 +100,12 @@ fn invitations_count_against_the_inviter_until_they_are_accepted() {
     let mut world = World::new();
     let room = create(&mut world, ALICE, "ops").unwrap();
     for number in 100..100 + limits::USER_ADDED_ROWS as u64 - 1 {
-        let row = RoomMember { room, user: user(number), added_by: ALICE as u32, ..RoomMember::default() };
+        let row = RoomMember {
+            room,
+            user: user(number),
+            added_by: ALICE as u32,
+            ..RoomMember::default()
+        };
         world.state.load(Write::RoomMember(row));
     }
     world.state.load(Write::User(User::new(user(9), UserName::exact("ivy").unwrap(), 0)));
