@@ -171,7 +171,8 @@ impl State {
         let Some(conversation) = conversation else {
             self.report_if_missing(changes, number, m.writer);
             // A restore may have lost the conversation, and then no marker is missed.
-            return if self.meta.format >= SAFEGUARDS_FORMAT { Ok(()) } else { Err(Rejected) };
+            let may_be_lost = self.meta.format >= SAFEGUARDS_FORMAT && self.meta.began_ms > 0;
+            return if may_be_lost { Ok(()) } else { Err(Rejected) };
         };
         let room = self.conversations.get(&conversation).ok_or(Rejected)?;
         let seq_of = |place: Option<(DeviceId, u64)>| {
