@@ -9,6 +9,7 @@ use super::last_backup::LastBackup;
 use super::liveness::Liveness;
 use super::login_limits::PendingLogins;
 use super::login_limits::passwords::{HashQueue, Throttle};
+use super::old_data::OldData;
 use super::placement::Placement;
 use super::read_markers::ReadMarkers;
 use super::search::Searches;
@@ -57,6 +58,7 @@ pub(crate) struct ServerContext {
     pub sessions_by_user: Shares,
     pub counts: MessageCounts,
     pub last_backup: LastBackup,
+    pub old_data: OldData,
     /// When this process started.
     pub started: Instant,
     /// Devices that were told that the disks are full.

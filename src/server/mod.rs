@@ -31,6 +31,7 @@ mod last_backup;
 mod listener;
 mod liveness;
 mod login_limits;
+mod old_data;
 mod open_store;
 mod placement;
 mod presence;

@@ -62,7 +62,7 @@ pub(super) async fn open_replacement(config: &ServerConfig) -> Result<OpenedStor
     open(config, false).await
 }
 
-fn database_location(config: &ServerConfig, url: &str) -> DatabaseLocation {
+pub(super) fn database_location(config: &ServerConfig, url: &str) -> DatabaseLocation {
     DatabaseLocation {
         url: url.to_owned(),
         cluster_name: config.cluster_name.clone(),

@@ -320,6 +320,7 @@ impl Supervisor {
             held_by_user: Default::default(),
             sessions_by_user: Default::default(),
             counts: Default::default(),
+            old_data: super::old_data::OldData::of(&self.config),
             last_backup: super::last_backup::LastBackup::load(&self.config),
             started: self.started,
             keys: self.config.keys.clone(),
@@ -433,6 +434,7 @@ impl Supervisor {
             tasks.spawn(certificate_renewal::follow_public(certificate, ctx.stop.clone()));
         }
         tasks.spawn(audit::run(Arc::clone(ctx)));
+        tasks.spawn(super::old_data::watch(Arc::clone(ctx)));
         tasks.spawn(integrity::watch(Arc::clone(ctx)));
         tasks.spawn(watchers::disk(Arc::clone(ctx)));
         tasks.spawn(watchers::drained(Arc::clone(ctx), drained));

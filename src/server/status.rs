@@ -104,7 +104,7 @@ pub(super) fn current(ctx: &ServerContext) -> Status {
 
 #[must_use]
 pub(super) fn details(ctx: &ServerContext) -> StatusDetails {
-    StatusDetails { links: status::link_details(ctx), ..StatusDetails::default() }
+    StatusDetails { links: status::link_details(ctx), old_data: ctx.old_data.names() }
 }
 
 /// The status with the events after this ID, as many as fit into one answer.

@@ -34,6 +34,10 @@ pub(crate) fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
     ready(Err(refusal()))
 }
 
+pub(crate) fn list_aside(_: &DatabaseLocation) -> Refusal<Vec<String>> {
+    ready(Err(refusal()))
+}
+
 pub(crate) fn remove(_: &DatabaseLocation) -> Refusal<()> {
     ready(Err(refusal()))
 }

@@ -14,6 +14,7 @@ over_every_store!(
     old_clients_resume_on_a_restored_cluster,
     a_stopped_server_is_backed_up_and_nothing_is_overwritten,
     a_running_cluster_is_backed_up,
+    a_restore_names_the_access_and_the_old_data_that_it_leaves,
 );
 
 /// Exit code: refused by a safety check.
@@ -110,6 +111,29 @@ fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     cluster.up(1);
     cluster.leader();
     assert_eq!(bob.tail().wait_for(300, SOON).len(), 300);
+}
+
+fn a_restore_names_the_access_and_the_old_data_that_it_leaves(stores: Stores) {
+    let mut cluster = stores.start(1);
+    cluster.leader();
+    cluster.person("bob").register();
+    let file = cluster.home().join("cluster.backup");
+    cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
+    cluster.done(&["user", "disable", "bob"]);
+    stop(&mut cluster, 1);
+    let said = restore(&mut cluster, 1, &file, &["--successor", "--move-aside"], 0);
+    for part in ["can log in: bob", "undone: bob was disabled"] {
+        assert!(said.contains(part), "{said}");
+    }
+    cluster.up(1);
+    cluster.leader();
+    let trail = cluster.done(&["events", "--kind", "admin"]);
+    assert!(trail.contains("user disable bob"), "{trail}");
+    let old = if stores == Stores::Embedded { ".damaged-1" } else { ".aside_" };
+    for command in [&["retention", "scrub"][..], &["status"]] {
+        let said = String::from_utf8(cluster.rustchat(command).stdout).unwrap();
+        assert!(said.contains(old), "{said}");
+    }
 }
 
 fn a_running_cluster_is_backed_up(stores: Stores) {

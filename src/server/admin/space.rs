@@ -257,7 +257,8 @@ pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -
             Ok(format!("server {node_id} has rewritten its files without removed text"))
         }
     };
-    operator.audited_as("retention scrub", respond(done))
+    let warning = ctx.old_data.warning().await;
+    operator.audited_as("retention scrub", respond(done.map(|text| text + &warning)))
 }
 
 pub(super) async fn set_quota(

@@ -1,6 +1,6 @@
 //! Copies a data directory before an irreversible operation.
 
-use super::dir;
+use super::{aside, dir};
 use crate::store::{StoreError, files};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -13,16 +13,7 @@ use std::path::{Path, PathBuf};
 pub(crate) fn copy_aside(dir: &Path) -> Result<PathBuf, StoreError> {
     files::make_private();
     let lock = dir::lock(dir)?;
-    let mut number = 1_u32;
-    let to = loop {
-        let mut name = dir.as_os_str().to_owned();
-        name.push(format!(".before-recovery-{number}"));
-        let to = PathBuf::from(name);
-        if !to.try_exists()? {
-            break to;
-        }
-        number += 1;
-    };
+    let to = aside::free_path(dir, aside::BEFORE_RECOVERY)?;
     dir::copy(dir, &to)?;
     sync_all(&to)?;
     to.parent().map_or(Ok(()), files::sync)?;

@@ -8,6 +8,7 @@
 //! state/     the applied state (state.rs)
 //! ```
 
+use super::aside;
 use crate::chat::ids::{ClusterId, DeviceId};
 use crate::store::files::{self, with_path};
 use crate::store::{Identity, StoreError};
@@ -250,16 +251,7 @@ pub(crate) fn move_aside(dir: &Path) -> Result<MovedAside, StoreError> {
     let lock = lock(dir)?;
     let text = fs::read_to_string(dir.join(IDENTITY));
     let identity = text.ok().and_then(|text| parse(&text));
-    let mut number = 1_u32;
-    let to = loop {
-        let mut name = dir.as_os_str().to_owned();
-        name.push(format!(".damaged-{number}"));
-        let to = PathBuf::from(name);
-        if !to.try_exists()? {
-            break to;
-        }
-        number += 1;
-    };
+    let to = aside::free_path(dir, aside::DAMAGED)?;
     fs::rename(dir, &to)?;
     to.parent().map_or(Ok(()), files::sync)?;
     files::tighten(&to)?;

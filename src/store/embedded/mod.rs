@@ -7,6 +7,7 @@
 //! committed rows, because such writes stall during compaction. Heartbeats never wait for any of
 //! this.
 
+mod aside;
 mod copy_aside;
 #[cfg(test)]
 mod damage;
@@ -33,6 +34,7 @@ mod scrub;
 mod state;
 mod write_buffer;
 
+pub(crate) use aside::list_aside;
 pub(crate) use copy_aside::copy_aside;
 pub(crate) use dir::move_aside;
 pub(super) use inspect::open_stopped;

@@ -6,6 +6,7 @@ use super::fields::{self, FieldReader, NODE, flag};
 use super::{DatabaseLocation, database_name, owner};
 use crate::store::StoreError;
 use mongodb::bson::doc;
+use std::collections::BTreeSet;
 
 /// The prefix of collections that were renamed or copied.
 const ASIDE: &str = "aside_";
@@ -16,8 +17,22 @@ const ASIDE: &str = "aside_";
 /// # Errors
 /// If the database does not answer.
 pub(super) async fn latest(db: &Db) -> Result<u64, StoreError> {
+    Ok(epochs(db).await?.last().copied().unwrap_or(0))
+}
+
+async fn epochs(db: &Db) -> Result<BTreeSet<u64>, StoreError> {
     let epoch = |name: &String| name.strip_prefix(ASIDE)?.split('_').next()?.parse().ok();
-    Ok(db.collections().await?.iter().filter_map(epoch).max().unwrap_or(0))
+    Ok(db.collections().await?.iter().filter_map(epoch).collect())
+}
+
+/// A pattern for each set of collections that was moved or copied aside.
+///
+/// # Errors
+/// If the database does not answer.
+pub(crate) async fn list_aside(place: &DatabaseLocation) -> Result<Vec<String>, StoreError> {
+    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+    let pattern = |epoch| format!("{}.{ASIDE}{epoch}_*", db.name());
+    Ok(epochs(&db).await?.into_iter().map(pattern).collect())
 }
 
 /// An unused prefix for collections of this epoch.

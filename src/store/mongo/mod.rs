@@ -44,7 +44,7 @@ mod tests;
 mod writer;
 
 pub(crate) use super::location::DatabaseLocation;
-pub(crate) use aside::{copy_aside, is_empty, move_aside, remove};
+pub(crate) use aside::{copy_aside, is_empty, list_aside, move_aside, remove};
 pub(super) use inspect::open_stopped;
 
 use super::deletions::{Cleared, carry_out, changes_in, changes_in_rows};
