@@ -16,7 +16,7 @@ use crate::client::{
 };
 pub(super) use crate::clock::rfc3339;
 use crate::report::message_object::MessageObject;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
@@ -38,6 +38,15 @@ pub(super) struct ScriptClient {
     first: VecDeque<ClientEvent>,
     conversations: BTreeMap<ConversationId, ConversationInfo>,
     last_warning: Option<String>,
+    /// The server's warnings that were printed. Each is printed once.
+    warned: BTreeSet<String>,
+}
+
+impl Drop for ScriptClient {
+    /// A command may end on the outcome of its last message before it has read that event.
+    fn drop(&mut self) {
+        self.print_warnings();
+    }
 }
 
 impl ScriptClient {
@@ -116,6 +125,7 @@ impl ScriptClient {
                         first,
                         conversations,
                         last_warning,
+                        warned: BTreeSet::new(),
                     });
                 }
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
@@ -167,9 +177,18 @@ impl ScriptClient {
                 warn_connection(connection, &mut self.last_warning)
             }
             ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
+            ClientEvent::Committed { .. } => self.print_warnings(),
             _ => {}
         }
         Ok(())
+    }
+
+    fn print_warnings(&mut self) {
+        for text in self.client.take_warnings() {
+            if self.warned.insert(text.clone()) {
+                chat::print_line(&format!("warning: {text}"));
+            }
+        }
     }
 
     /// The name of a run's sender; empty if an administrator changed the room.

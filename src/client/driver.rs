@@ -327,6 +327,8 @@ impl Driver {
 
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
+        // Before the outcomes that they are about.
+        self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
         while let Some(output) = self.session.pop() {
             match output {
                 Output::Send(message) => {

@@ -10,6 +10,7 @@ mod presence;
 mod rooms;
 mod saved;
 mod search;
+mod warnings;
 mod writing;
 
 pub(super) use saved::OwnServer;
@@ -60,6 +61,7 @@ pub(super) struct ClientShared {
     places: Mutex<Option<StartPositions>>,
     /// Presence changes that the driver has not taken yet.
     presence_wishes: Mutex<PresenceRequests>,
+    warnings: Mutex<Vec<String>>,
     /// Who is online and who is writing.
     pub presence: watch::Sender<Presence>,
     /// Cache of the recent conversations, if enabled.
@@ -285,6 +287,7 @@ impl Client {
             marks: Mutex::default(),
             server: Mutex::default(),
             presence_wishes: Mutex::new(wishes),
+            warnings: Mutex::default(),
             presence: watch::Sender::default(),
             failure: Mutex::default(),
             wake: Notify::new(),

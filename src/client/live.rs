@@ -10,7 +10,7 @@ use crate::chat::ids::{Group, MessageId};
 use crate::chat::message::Run;
 use crate::chat::refusal::Refusal;
 use crate::wire::message::{
-    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, RoomInfo, ServerMsg,
+    Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, RoomInfo, ServerMsg, WARNING,
 };
 
 impl Session {
@@ -45,6 +45,7 @@ impl Session {
                 let why = if text.is_empty() { refusal.to_string() } else { text };
                 self.close(None, why);
             }
+            ServerMsg::Refused { request: WARNING, text, .. } => self.warnings.push(text),
             message @ (ServerMsg::Found { .. }
             | ServerMsg::History { .. }
             | ServerMsg::Devices { .. }

@@ -8,7 +8,8 @@ use crate::chat::refusal::Refusal;
 use crate::limits;
 use crate::wire;
 use crate::wire::message::{
-    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, SUCCEEDS, ServerMsg, Welcome,
+    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, SUCCEEDS, ServerMsg, WARNINGS,
+    Welcome,
 };
 
 /// Time limit for the answer to the hello, in milliseconds.
@@ -18,7 +19,7 @@ impl Session {
     pub(super) fn send_hello(&mut self, now: u64, placed: bool) {
         self.phase = Phase::Hello;
         self.deadline = now + HELLO_MS;
-        let features = ROOMS | EDITS | ACCOUNTS | self.presence.hello();
+        let features = ROOMS | EDITS | ACCOUNTS | WARNINGS | self.presence.hello();
         self.out.push_back(Output::Send(ClientMsg::Hello(Hello {
             min: wire::VERSION,
             max: wire::VERSION,

@@ -11,6 +11,7 @@ use crate::limits;
 use crate::wire::message::{
     ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
     HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
+    WARNING,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -308,7 +309,7 @@ impl Requests {
                 later.push_back((now + RETRY_DELAY_MS, asked));
                 continue;
             }
-            self.last = self.last.wrapping_add(1).max(1);
+            self.last = self.last % (WARNING - 1) + 1;
             frames.push(frame(self.last, &asked.question));
             self.in_flight.insert(self.last, (now, asked));
         }

@@ -103,6 +103,8 @@ pub struct Session {
     pub(super) marks: Marks,
     pub(super) requests: Requests,
     pub(super) presence: PresenceTracker,
+    /// Warnings from the server that the driver has not taken yet.
+    pub(super) warnings: Vec<String>,
     keepalive: Keepalive,
     pings: u64,
     pub(super) out: VecDeque<Output>,
@@ -141,6 +143,7 @@ impl Session {
             marks: Marks::default(),
             requests: Requests::default(),
             presence: PresenceTracker::default(),
+            warnings: Vec::new(),
             keepalive: Keepalive::new(0),
             pings: 0,
             out: VecDeque::new(),

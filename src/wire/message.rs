@@ -289,6 +289,12 @@ pub const HAS_PRESENCE: u64 = 64;
 pub const ACCOUNTS: u64 = 16;
 /// Feature bit of a welcome: the server supports the requests about tokens for IRC.
 pub const HAS_TOKENS: u64 = 128;
+/// Feature bit of a hello: the client shows warnings, see [`WARNING`].
+pub const WARNINGS: u64 = 32;
+
+/// The request number of a [`ServerMsg::Refused`] that refuses nothing: it warns of a message that
+/// the next [`ServerMsg::Ack`] reports as committed. No request has this number.
+pub const WARNING: u32 = u32::MAX;
 
 /// The first message of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -297,7 +303,7 @@ pub struct Hello {
     pub min: u32,
     /// Highest protocol version that the client speaks.
     pub max: u32,
-    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`], [`ACCOUNTS`].
+    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`], [`ACCOUNTS`], [`WARNINGS`].
     pub features: u64,
     pub purpose: Purpose,
     /// Required for [`Purpose::Chat`].

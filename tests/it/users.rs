@@ -97,6 +97,28 @@ fn an_account_is_disabled_reset_and_renamed(stores: Stores) {
     assert!(!cluster.log(1).contains(password));
 }
 
+#[test]
+fn a_message_to_a_disabled_user_is_stored_with_a_warning() {
+    const WARNING: &str = "dan is disabled";
+    let (cluster, alice) = team(Stores::Embedded, 1);
+    cluster.person("dan").register();
+    let warnings =
+        |words: &[&str], lines: &[&str]| ends(&alice.run(words, lines), 0).matches(WARNING).count();
+    assert_eq!(warnings(&["--send", "dan"], &["before"]), 0);
+    assert!(!cluster.done(&["user", "disable", "dan"]).contains("nothing was changed"));
+    assert!(cluster.done(&["user", "disable", "dan"]).contains("nothing was changed"));
+    assert_eq!(warnings(&["--send", "dan"], &["one", "two"]), 1);
+    assert_eq!(warnings(&["--tail", "--json", "--pipe"], &[r#"{"to":"dan","text":"three"}"#]), 1);
+    assert_eq!(warnings(&["--send", "#ops"], &["elsewhere"]), 0);
+    let mut chat = alice.screen();
+    chat.wait_for(SOON, "#ops");
+    chat.keys("/msg dan four\r");
+    chat.wait_for(SOON, WARNING);
+    cluster.done(&["user", "enable", "dan"]);
+    assert_eq!(warnings(&["--send", "dan"], &["after"]), 0);
+    assert_eq!(exported(&cluster, "dan"), ["before", "one", "two", "three", "four", "after"]);
+}
+
 fn a_deleted_user_leaves_name_and_room_and_by_choice_no_text(stores: Stores) {
     let (cluster, alice) = team(stores, if stores == Stores::Embedded { 3 } else { 1 });
     let (bob, carol) = (cluster.person("bob"), cluster.person("carol"));

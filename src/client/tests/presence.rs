@@ -8,7 +8,7 @@ use crate::client::session::Session;
 use crate::client::{Presence, PresenceSettings};
 use crate::wire::message::{
     ACCOUNTS, ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg,
-    Welcome,
+    WARNINGS, Welcome,
 };
 
 const CHAT: ConversationId = ConversationId(1);
@@ -52,7 +52,10 @@ fn the_server_is_told_only_what_it_needs_to_know() {
     ] {
         let (mut session, features, said) = live(server, PresenceSettings { visible, others });
         let expected = says.then_some(ClientMsg::SetPresence { visible, others });
-        assert_eq!((features, said), (ROOMS | EDITS | ACCOUNTS | hello, Vec::from_iter(expected)));
+        assert_eq!(
+            (features, said),
+            (ROOMS | EDITS | ACCOUNTS | WARNINGS | hello, Vec::from_iter(expected))
+        );
         session.set_presence(PresenceSettings { visible, others });
         assert_eq!(about_presence(&mut session), [], "nothing has changed");
     }

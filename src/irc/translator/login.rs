@@ -16,7 +16,9 @@ use crate::irc::names;
 use crate::irc::numeric::*;
 use crate::irc::token::DeviceToken;
 use crate::wire::VERSION;
-use crate::wire::message::{ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS};
+use crate::wire::message::{
+    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, WARNINGS,
+};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -222,7 +224,7 @@ impl Translator {
         self.send(ClientMsg::Hello(Hello {
             min: VERSION,
             max: VERSION,
-            features: ROOMS | EDITS | ACCOUNTS,
+            features: ROOMS | EDITS | ACCOUNTS | WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),
             // IRC clients follow no redirects.

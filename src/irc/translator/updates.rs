@@ -9,7 +9,7 @@ use crate::chat::note::Note;
 use crate::irc::line::Line;
 use crate::irc::query::Selection;
 use crate::limits;
-use crate::wire::message::{ClientMsg, MarkEntry, ServerMsg};
+use crate::wire::message::{ClientMsg, MarkEntry, ServerMsg, WARNING};
 use std::time::Duration;
 
 pub(super) enum Update {
@@ -92,6 +92,7 @@ impl Translator {
             ServerMsg::Refused { request: 0, refusal, text } => {
                 self.on_login_refused(view.state, refusal, &explained(refusal, text));
             }
+            ServerMsg::Refused { request: WARNING, text, .. } => self.notice(&text),
             ServerMsg::Refused { refusal, text, .. } => {
                 self.on_result(Err((refusal, explained(refusal, text))));
             }

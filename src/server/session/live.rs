@@ -399,6 +399,7 @@ impl Session {
             self.out.extend(commands.map(Output::Submit));
         }
         if let Some(ack) = live.sends.ack(0) {
+            self.warn_of_disabled_recipients(&ack);
             self.send(ServerMsg::Ack(ack));
         }
     }

@@ -13,7 +13,8 @@ use crate::server::backup::succession::{self, is_copy};
 use crate::server::replica::AppliedState;
 use crate::wire::message::{
     ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
-    HAS_SEARCH, HAS_TOKENS, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, Welcome,
+    HAS_SEARCH, HAS_TOKENS, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, WARNINGS,
+    Welcome,
 };
 use crate::wire::proof::login;
 use crate::wire::{self, invitation};
@@ -114,6 +115,7 @@ impl Session {
         self.knows_rooms = hello.features & ROOMS != 0;
         self.knows_edits = hello.features & EDITS != 0;
         self.knows_accounts = hello.features & ACCOUNTS != 0;
+        self.knows_warnings = hello.features & WARNINGS != 0;
         self.presence.watch(hello.features & PRESENCE != 0);
         match hello.purpose {
             purpose if self.relayed_for.is_some() && purpose != Purpose::Chat => {

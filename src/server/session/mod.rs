@@ -18,6 +18,7 @@ mod signature;
 pub(super) mod task;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 pub(crate) use delivery::PageRequest;
 pub(crate) use output::{Failure, Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
@@ -174,6 +175,7 @@ pub(crate) struct Session {
     knows_edits: bool,
     /// The client knows the refusals about disabled accounts and quotas.
     knows_accounts: bool,
+    knows_warnings: bool,
     /// The name in the login that is in progress.
     claimed_name: Option<UserName>,
     logins: Vec<LoginAttempt>,
@@ -210,6 +212,7 @@ impl Session {
             knows_rooms: false,
             knows_edits: false,
             knows_accounts: false,
+            knows_warnings: false,
             claimed_name: None,
             logins: Vec::new(),
             sent_features: 0,

@@ -39,6 +39,15 @@ pub(super) fn on_event(model: &mut Model, event: ClientEvent) {
     }
 }
 
+/// Stays in the open conversation, below the message that was just sent.
+pub(super) fn on_warning(model: &mut Model, text: String) {
+    let now_ms = model.now_ms;
+    match model.current_mut() {
+        Some(chat) => notice(chat, now_ms, &text, false),
+        None => model.show_error(text),
+    }
+}
+
 fn on_connection(model: &mut Model, connection: Connection) {
     let was_ready = model.ready();
     let away = matches!(model.connection, Connection::Away { .. });

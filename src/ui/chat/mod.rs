@@ -226,7 +226,9 @@ fn client_messages(
     let Some(first) = first else { return vec![Msg::Ended] };
     let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
     let each = |event| committed(client, &event).into_iter().chain([Msg::Client(event)]);
-    std::iter::once(first).chain(more).flat_map(each).collect()
+    let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
+    messages.extend(client.take_warnings().into_iter().map(Msg::Warning));
+    messages
 }
 
 /// Own messages that get their sequence numbers from this event, with their local IDs.

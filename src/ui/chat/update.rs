@@ -74,6 +74,8 @@ pub(crate) enum Msg {
         /// The last one, for the input of this conversation.
         edit: Option<(ChatKey, Body)>,
     },
+    /// The server's warning about a message of the user.
+    Warning(String),
     /// The answer to [`Effect::Lookup`].
     Found {
         chat: ChatKey,
@@ -286,6 +288,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
+        Msg::Warning(text) => events::on_warning(model, text),
         Msg::Presence(presence) => model.presence = presence,
         Msg::SaveFailed(why) => model.show_error(format!("Drafts cannot be saved: {why}")),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),

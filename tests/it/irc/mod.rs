@@ -45,6 +45,15 @@ fn add_token(person: &Person, words: &[&str]) -> String {
 }
 
 #[test]
+fn a_message_to_a_disabled_user_gets_a_notice() {
+    let (cluster, alice) = start(1);
+    cluster.person("dan").register();
+    cluster.done(&["user", "disable", "dan"]);
+    let mut irc = Irc::log_in(address(&cluster, 1), "alice", &add_token(&alice, &["phone"]), "");
+    irc.ask("PRIVMSG dan :the disk is full", " NOTICE alice :dan is disabled");
+}
+
+#[test]
 fn a_token_logs_in_one_client_until_it_is_revoked() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
