@@ -316,6 +316,8 @@ pub(crate) const DISCOVERY_MIN_BYTES: usize = 512;
 pub(crate) const SESSION_QUEUE_BYTES: usize = 256 * 1024;
 /// Bytes of one page of history read for a session (at least one value).
 pub const PAGE_BYTES: usize = 128 * 1024;
+/// Later reactions that come with a page of history. With the longest names they fill half a frame.
+pub(crate) const PAGE_REACTIONS: usize = 2048;
 /// Conversations that are sent to a client in one frame.
 pub(crate) const CONVERSATIONS_PER_FRAME: usize = 64;
 /// Unused invitations. Bounded, because they are in a row that every log entry writes.

@@ -1,21 +1,24 @@
-//! The indexes by which table-based stores find edits and deletions, and the lookups in them.
+//! The indexes by which table-based stores find edits, deletions and reactions, and the lookups in
+//! them.
 //!
 //! [`Table::Edits`] has everything that refers to a message under one prefix. Version 0.2.0 reads
-//! only that table, so it also gets the deletions.
+//! only that table, so it also gets the deletions. Reactions are only in [`Table::Changes`].
 
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::{self, Tables, unreadable};
 use super::{EditPlace, Lookup, Position, StoreError};
 use crate::chat::ids::{ConversationId, MessageId};
+use crate::chat::message::{KIND_REACTION, Run};
 use crate::chat::write::SentIndex;
-use crate::wire::stored;
+use crate::wire::{probe, stored};
 use bytes::Bytes;
 use std::ops::{Bound, ControlFlow};
 
-/// The kind of an index row, and its value: an edit or an export, or a deletion.
+/// The kind of an index row, and its value: an edit or an export, a deletion, or a reaction.
 pub(super) const EDIT: &[u8] = &[1];
 pub(super) const DELETION: &[u8] = &[2];
+const REACTION: &[u8] = &[3];
 
 /// Bytes of the position at the end of a key.
 const POSITION_BYTES: usize = 16;
@@ -32,6 +35,7 @@ struct Index {
 const EDITS_AND_EXPORTS: Index = Index { table: Table::Edits, kind: EDIT };
 const EDITS: Index = Index { table: Table::Changes, kind: EDIT };
 const DELETIONS: Index = Index { table: Table::Changes, kind: DELETION };
+const REACTIONS: Index = Index { table: Table::Changes, kind: REACTION };
 
 impl Index {
     fn key(self, message: &MessageId, (conversation, seq): Position) -> Bytes {
@@ -87,6 +91,33 @@ pub(super) fn rows(kind: &'static [u8], message: &MessageId, position: Position)
     })
 }
 
+/// The index row of a reaction to `message`.
+pub(super) fn reaction_row(message: &MessageId, position: Position) -> Row {
+    let key = REACTIONS.key(message, position);
+    Row { table: REACTIONS.table, key, value: Bytes::from_static(REACTION) }
+}
+
+/// The index rows of the reactions in these runs.
+pub(super) fn reaction_rows(runs: &[Run]) -> impl Iterator<Item = Row> + '_ {
+    runs.iter().flat_map(|run| {
+        run.bodies.iter().zip(run.first_seq..).filter_map(move |(body, seq)| {
+            let message = body.refers_to.filter(|_| body.kind == KIND_REACTION)?;
+            Some(reaction_row(&message, (run.conversation, seq)))
+        })
+    })
+}
+
+/// Like [`reaction_rows`], for encoded rows of history.
+pub(super) fn reactions_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
+    let mut all = Vec::new();
+    for row in rows {
+        if row.table == Table::History && probe::may_have_subjects(&row.value) {
+            all.extend(reaction_rows(&HistoryRow::decode(row.value.clone())?.runs));
+        }
+    }
+    Ok(all)
+}
+
 /// See [`super::Store::edits`].
 pub(super) fn edits(tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
     EDITS_AND_EXPORTS.all(tables, ids)
@@ -105,6 +136,7 @@ pub(super) fn look_up(tables: &dyn Tables, lookup: &Lookup) -> Result<Vec<EditPl
     let mut found = Vec::new();
     match lookup {
         Lookup::Messages(ids) => return messages(tables, ids),
+        Lookup::Reactions(ids) => return REACTIONS.all(tables, ids),
         Lookup::EditsAfter(places) => {
             for &EditPlace { message, conversation, seq } in places {
                 let later = ((conversation, seq.saturating_add(1)), (conversation, u64::MAX));

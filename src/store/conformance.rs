@@ -22,6 +22,7 @@ use crate::support::late_proxy::LateProxy;
 use deletions::{
     a_deletion_finds_every_edit, a_snapshot_clears_the_export_of_a_deleted_message,
     a_snapshot_deletes_earlier_texts, deleted_texts_are_gone,
+    reactions_are_found_until_they_are_deleted,
 };
 use exports::{exports_are_paged, exports_round_trip};
 use retention::{
@@ -150,6 +151,7 @@ over_every_store![
     exports_round_trip,
     deleted_texts_are_gone,
     a_deletion_finds_every_edit,
+    reactions_are_found_until_they_are_deleted,
     a_restored_row_shows_no_deleted_text_and_is_dropped,
     a_snapshot_deletes_earlier_texts,
     a_cut_arrives_with_a_snapshot,

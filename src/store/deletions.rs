@@ -35,6 +35,8 @@ pub enum Lookup {
     DeletionBefore(Vec<EditPlace>),
     /// The exports of those messages that were written for rooms of other clusters.
     Written(Vec<MessageId>),
+    /// The reactions to these messages. Those that were deleted may be left out.
+    Reactions(Vec<MessageId>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -313,8 +315,12 @@ pub(super) async fn table_rows(
     rows.extend(earlier.into_iter().map(|cleared| cleared.row));
     rows.extend(index_rows(changes));
     for write in writes {
-        if let Write::Exports { link, first, items, .. } = write {
-            rows.append(&mut written_rows(*link, *first, items));
+        match write {
+            Write::Exports { link, first, items, .. } => {
+                rows.append(&mut written_rows(*link, *first, items));
+            }
+            Write::History { runs, .. } => rows.extend(change_index::reaction_rows(runs)),
+            _ => {}
         }
     }
     Ok(rows)

@@ -1,14 +1,19 @@
-//! Lets searches find edited messages by their last text. An edit has a seq of its own in the
-//! history, but people look for the message that it changes.
+//! Finds the last edit and the reactions of a message. Each has a seq of its own in the history, but
+//! people look for the message that it changes.
 
 use super::tables::unreadable;
-use super::{Store, StoreError, clear_deleted};
+use super::{Lookup, Store, StoreError, clear_deleted};
 use crate::chat::ids::{ConversationId, MessageId};
-use crate::chat::message::{KIND_EDIT, KIND_TEXT, Run};
+use crate::chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use crate::chat::shards::Slots;
+use crate::limits;
 use crate::wire::probe::Probe;
 use crate::wire::stored;
+use bytes::Bytes;
 use std::collections::BTreeSet;
+
+/// Reactions whose seqs are this close are read together.
+const NEARBY: u64 = 64;
 
 /// The position of an edit or a deletion in the history. One that was written for a room of another
 /// cluster is in the exports: then `conversation` represents that cluster, and `seq` is the export's
@@ -71,7 +76,7 @@ async fn last_text(
     store: &dyn Store,
     found: Run,
     id: MessageId,
-    mut seqs: Vec<u64>,
+    seqs: Vec<u64>,
 ) -> Result<Option<Run>, StoreError> {
     let conversation = found.conversation;
     let message = if is_edit(&found) {
@@ -86,17 +91,64 @@ async fn last_text(
     };
     let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
     let Some(mut message) = message.filter(is_text) else { return Ok(None) };
-    seqs.sort_unstable();
-    for seq in seqs.into_iter().rev() {
-        let edit = message_at(store, conversation, seq).await?;
-        // Skips deleted edits, and edits by other users, which version 0.1.0 did not refuse.
-        let edit = edit.filter(|edit| edit.sender == message.sender && subject(edit) == id);
-        if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
-            body.data = edit.bodies.into_iter().next().map(|body| body.data).unwrap_or_default();
-            break;
-        }
+    let edit = last_edit(store, &message, seqs).await?;
+    if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
+        body.data = edit.bodies.into_iter().next().map(|body| body.data).unwrap_or_default();
     }
     Ok(Some(message))
+}
+
+/// The last edit among these seqs that applies to the first message of a run, as a run of its own.
+///
+/// # Errors
+/// The store cannot be read.
+pub(crate) async fn last_edit(
+    store: &dyn Store,
+    message: &Run,
+    mut seqs: Vec<u64>,
+) -> Result<Option<Run>, StoreError> {
+    seqs.sort_unstable();
+    for seq in seqs.into_iter().rev() {
+        let edit = message_at(store, message.conversation, seq).await?;
+        // Skips deleted edits, and edits by other users, which version 0.1.0 did not refuse.
+        let applies = |edit: &Run| edit.sender == message.sender && subject(edit) == message.id(0);
+        if edit.as_ref().is_some_and(applies) {
+            return Ok(edit);
+        }
+    }
+    Ok(None)
+}
+
+/// The stored reactions to these messages with seqs of `from..=to`, in order, each as a run of its
+/// own. Of more than [`limits::PAGE_REACTIONS`], the newest.
+///
+/// # Errors
+/// The store cannot be read.
+pub(crate) async fn reactions(
+    store: &dyn Store,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+    messages: &[MessageId],
+) -> Result<Vec<Run>, StoreError> {
+    let places = store.look_up(Lookup::Reactions(messages.to_vec())).await?.into_iter();
+    let here = places.filter(|place| place.conversation == conversation).map(|place| place.seq);
+    let mut seqs: Vec<u64> = here.filter(|seq| (from..=to).contains(seq)).collect();
+    seqs.sort_unstable();
+    let mut seqs = seqs.split_at(seqs.len().saturating_sub(limits::PAGE_REACTIONS)).1;
+    let mut all = Vec::new();
+    while let Some((&first, later)) = seqs.split_first() {
+        let last = later.iter().copied().take_while(|seq| *seq < first + NEARBY).last();
+        let runs = stored_runs(store, conversation, (first, last.unwrap_or(first))).await?;
+        let read_upto = runs.last().map_or(first, Run::last_seq).max(first);
+        let (read, rest) = seqs.split_at(seqs.partition_point(|seq| *seq <= read_upto));
+        all.extend(read.iter().filter_map(|seq| alone(&runs, *seq)));
+        seqs = rest;
+    }
+    // Deleted reactions are tombstones, and version 0.1.0 accepted bodies of any length.
+    let is_reaction =
+        |body: &Body| body.kind == KIND_REACTION && body.data.len() <= limits::REACTION_BYTES;
+    all.retain(|run| run.bodies.iter().all(is_reaction));
+    Ok(all)
 }
 
 /// The message at a seq, as a run of its own.
@@ -105,17 +157,32 @@ async fn message_at(
     conversation: ConversationId,
     seq: u64,
 ) -> Result<Option<Run>, StoreError> {
-    let page = store.history(conversation, seq, seq, 1).await?;
-    let Some((_, mut value)) = page.into_iter().next() else { return Ok(None) };
+    Ok(alone(&stored_runs(store, conversation, (seq, seq)).await?, seq))
+}
+
+/// The runs of a page of [`Store::history`].
+async fn stored_runs(
+    store: &dyn Store,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+) -> Result<Vec<Run>, StoreError> {
+    let mut page = store.history(conversation, from, to, limits::PAGE_BYTES).await?;
     if store.abandoned_write().is_some() {
-        clear_deleted(store, Slots::NONE, vec![&mut value]).await?;
+        let values = page.iter_mut().map(|(_, value)| value).collect();
+        clear_deleted(store, Slots::NONE, values).await?;
     }
-    let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-    let run = runs.into_iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
-    Ok(run.map(|run| {
-        let offset = seq - run.first_seq;
-        let bodies = run.bodies.iter().skip(usize::try_from(offset).unwrap_or(usize::MAX));
-        let (bodies, first_number) = (bodies.take(1).cloned().collect(), run.first_number + offset);
-        Run { first_seq: seq, first_number, bodies, ..run }
-    }))
+    let mut runs = Vec::new();
+    for (_, value) in page {
+        runs.append(&mut stored::decode_runs(value).map_err(unreadable)?.0);
+    }
+    Ok(runs)
+}
+
+/// One message of these runs, as a run of its own. Its body is a copy: a slice would keep the whole
+/// value in memory.
+fn alone(runs: &[Run], seq: u64) -> Option<Run> {
+    let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq))?;
+    let mut alone = run.part(usize::try_from(seq - run.first_seq).ok()?, 1);
+    alone.bodies.iter_mut().for_each(|body| body.data = Bytes::copy_from_slice(&body.data));
+    Some(alone)
 }

@@ -5,7 +5,7 @@ use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{StoreError, deletions};
 use crate::chat::ids::ConversationId;
-use crate::chat::message::{KIND_DELETION, Run};
+use crate::chat::message::{KIND_DELETION, KIND_REACTION, Run};
 use crate::chat::shards::Slots;
 use crate::chat::write::{SentIndex, Write};
 use crate::wire::{WireError, stored};
@@ -58,6 +58,11 @@ impl HistoryRow {
                 let kind = if body.kind == KIND_DELETION { DELETION } else { EDIT };
                 let rows = change_index::rows(kind, &message, (run.conversation, seq));
                 keys.extend(rows.map(|row| (row.table, row.key)));
+                // A tombstone may have been a reaction.
+                if body.kind == KIND_REACTION || body.is_deleted() {
+                    let row = change_index::reaction_row(&message, (run.conversation, seq));
+                    keys.push((row.table, row.key));
+                }
             }
         }
         keys
@@ -68,6 +73,7 @@ impl HistoryRow {
     pub(super) fn encode(self) -> Vec<Row> {
         let Self { index, conversation, runs, .. } = self;
         let mut rows: Vec<Row> = deletions::index_rows(&deletions::changes(&runs)).collect();
+        rows.extend(change_index::reaction_rows(&runs));
         for run in &runs {
             rows.extend(stored::rows(index, &Write::SentIndex(SentIndex::of(run))));
         }

@@ -481,11 +481,15 @@ impl Store for Memory {
     async fn import(&self, rows: Vec<Row>) -> Result<(), StoreError> {
         let changes = deletions::changes_in_rows(&rows)?;
         let written = deletions::written_in_rows(&rows)?;
+        let reactions = change_index::reactions_in_rows(&rows)?;
         self.received.add(&changes);
         let mut inner = self.writable()?;
         let (data, _) = inner.import.get_or_insert_default();
         put(&mut data.tables, rows);
-        put(&mut data.tables, deletions::index_rows(&changes).chain(written).collect());
+        put(
+            &mut data.tables,
+            deletions::index_rows(&changes).chain(written).chain(reactions).collect(),
+        );
         Ok(())
     }
 

@@ -34,7 +34,7 @@ pub use crate::wire::record;
 pub use deletions::Lookup;
 pub(crate) use deletions::{clear_deleted, keeps_deleted_text};
 pub use edits::EditPlace;
-pub(crate) use edits::with_last_texts;
+pub(crate) use edits::{last_edit, reactions, with_last_texts};
 pub use identity::Identity;
 pub(crate) use late_writes::Recheck;
 pub use retention::{HistoryPin, Removal, Upkeep};

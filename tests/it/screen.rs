@@ -1,7 +1,12 @@
 //! The chat screen in real terminals, with real servers.
 
-use crate::harness::{Cluster, Person, Terminal, signal, wait_until};
+use crate::edits::change;
+use crate::harness::{Cluster, Person, Stores, Terminal, over_every_store, signal, wait_until};
 use std::time::Duration;
+
+over_every_store! {
+    a_message_shows_the_changes_that_were_made_many_pages_later,
+}
 
 /// Time for a change to show, even during an election.
 const SOON: Duration = Duration::from_secs(20);
@@ -336,5 +341,29 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
         screen.wait_for(SOON, text);
         assert_eq!(screen.text().matches(text).count(), 1, "{}", screen.text());
     }
+    quit(screen);
+}
+
+fn a_message_shows_the_changes_that_were_made_many_pages_later(stores: Stores) {
+    let cluster = stores.start(1);
+    cluster.leader();
+    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    alice.register();
+    let id = bob.send("alice", &["at 14:00"]).remove(0).id;
+    bob.send("alice", &["between"; 300]);
+    change(&bob, "alice", &["--edit", &id], &["cancelled"]);
+    change(&bob, "alice", &["--react", &id], &["ok"]);
+    bob.send("alice", &["between"; 300]);
+    change(&bob, "alice", &["--reply-to", &id], &["why?"]);
+    // Another device reads everything, so that nothing is pushed to the new one.
+    let tail = alice.tail();
+    tail.wait_for(604, SOON);
+    tail.end();
+    let mut screen = alice.elsewhere("laptop").screen();
+    screen.wait_for(SOON, "No unread messages");
+    screen.keys("\x0e");
+    screen.wait_for(SOON, "> bob: cancelled");
+    screen.keys("/go 1\r");
+    screen.wait_for(SOON, "cancelled  edited · [ok]");
     quit(screen);
 }

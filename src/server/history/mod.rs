@@ -3,6 +3,7 @@
 
 mod exports;
 mod holders;
+mod later_changes;
 mod locator;
 mod pages;
 mod recent_sends;

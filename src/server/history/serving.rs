@@ -5,7 +5,7 @@ use crate::limits;
 use crate::priority::lower_priority;
 use crate::raft::{PeerRequest, Topic};
 use crate::server::context::ServerContext;
-use crate::store::{Store, StoreError};
+use crate::store::{Store, StoreError, reactions};
 use crate::wire::peer::history::{HistoryAnswer, HistoryRequest, Read};
 use std::sync::Arc;
 use std::thread;
@@ -90,6 +90,10 @@ pub(super) async fn read_store(
             let found = store.find(span.conversation, seqs, probe, max_bytes).await?;
             (answer.searched_from, answer.searched_at_ms) = (found.from, found.at_ms);
             answer.matches = found.runs;
+        }
+        Read::Reactions(span, ref messages) => {
+            answer.matches =
+                reactions(store, span.conversation, (span.from, span.to), messages).await?;
         }
         Read::Sent(device, group, number) => {
             answer.sent = store.sent_index(device, group, number).await?;

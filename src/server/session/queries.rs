@@ -31,8 +31,14 @@ const FORMAT_WAIT: Duration = Duration::from_secs(2);
 /// Retry delay when the password queue is full, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 1_000;
 
-/// Answers a query of the client at `peer`.
-pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) -> QueryResult {
+/// Answers a query of the client at `peer`. With `with_changes`, requested messages are followed by
+/// their later changes.
+pub(crate) async fn answer(
+    ctx: Arc<ServerContext>,
+    peer: IpAddr,
+    query: Query,
+    with_changes: bool,
+) -> QueryResult {
     match query {
         Query::Destination { placed } => destination(&ctx, placed).await,
         Query::Where => QueryResult::Message(client::encode_server(&status::leader(&ctx))),
@@ -65,14 +71,17 @@ pub(crate) async fn answer(ctx: Arc<ServerContext>, peer: IpAddr, query: Query) 
             // Boxed, because it would enlarge every query of every session.
             QueryResult::Futile(Box::pin(surely_futile(&ctx, user, &changes)).await)
         }
-        Query::History(user, fetch) => requested(fetch.request, fetched(&ctx, user, fetch).await),
+        Query::History(user, fetch) => {
+            requested(fetch.request, fetched(&ctx, user, fetch, with_changes).await)
+        }
         Query::Message { request, conversation, message, user, first } => {
             let found = ctx.history.seq_of(conversation, first, message).await;
             let removed = ctx.setup.state.read(|r| r.state.removed_upto(conversation));
             let answer = match found {
                 Ok(Some(seq)) if seq > removed => {
                     let (from, to, current) = (seq, seq, false);
-                    fetched(&ctx, user, Fetch { request, conversation, from, to, current }).await
+                    let fetch = Fetch { request, conversation, from, to, current };
+                    fetched(&ctx, user, fetch, with_changes).await
                 }
                 other => other.map(|_| refusal(request, Refusal::NoSuchMessage, "")),
             };
@@ -380,11 +389,46 @@ fn refusal(request: u32, refusal: Refusal, text: &str) -> Bytes {
     client::encode_server(&ServerMsg::Refused { request, refusal, text: text.to_owned() })
 }
 
-async fn fetched(ctx: &ServerContext, user: UserId, fetch: Fetch) -> Result<Bytes, HistoryError> {
+async fn fetched(
+    ctx: &ServerContext,
+    user: UserId,
+    fetch: Fetch,
+    with_changes: bool,
+) -> Result<Bytes, HistoryError> {
     if fetch.current && barrier(ctx).await.is_err() {
         return Ok(refusal(fetch.request, Refusal::Overloaded, "no majority answered in time"));
     }
-    history(&ctx.history, &ctx.setup.state, user, fetch).await
+    let page = history(&ctx.history, &ctx.setup.state, user, fetch).await?;
+    if !with_changes {
+        return Ok(page);
+    }
+    // Boxed, because it would enlarge every query of every session.
+    Box::pin(with_later_changes(&ctx.history, &ctx.setup.state, user, page)).await
+}
+
+/// Adds the later changes of its messages to an answer of [`history`].
+pub(in crate::server) async fn with_later_changes(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    answer: Bytes,
+) -> Result<Bytes, HistoryError> {
+    let ServerMsg::History { request, conversation, from, to, mut runs } =
+        client::decode_server(answer.clone())?
+    else {
+        return Ok(answer);
+    };
+    let (visibility, last) = state.read(|r| {
+        (r.state.visibility(user, conversation), r.state.last_seq(conversation).unwrap_or(0))
+    });
+    match visibility {
+        Err(why) => Ok(refusal(request, why, "")),
+        Ok(_) if to >= last => Ok(answer),
+        Ok(visibility) => {
+            let to = history.add_later_changes(visibility, &mut runs, last).await?.unwrap_or(to);
+            Ok(client::encode_server(&ServerMsg::History { request, conversation, from, to, runs }))
+        }
+    }
 }
 
 /// Reads a page of history. Checks again what the user may read: they may have left the room since

@@ -332,7 +332,7 @@ impl SessionTask {
     /// Returns whether the session can take another frame.
     fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
         self.heard = Instant::now();
-        let message = client::decode_client(frame)?;
+        let (message, with_changes) = client::decode_request(frame)?;
         match self.capacity_refusal(&message) {
             Some(answer) => {
                 self.closing |= matches!(answer, ServerMsg::GoAway { .. });
@@ -340,7 +340,9 @@ impl SessionTask {
             }
             None => self.session.on_frame(message, self.heard),
         }
+        self.driver.with_changes = with_changes;
         self.act();
+        self.driver.with_changes = false;
         self.account_for_held();
         Ok(!self.closing)
     }

@@ -8,7 +8,7 @@ use crate::chat::shards::Slots;
 use crate::store::memory::Memory;
 use crate::store::record::Table;
 use crate::store::samples::{EAST, SECRET, Sample, take, take_all, texts};
-use crate::store::{Store, keeps_deleted_text};
+use crate::store::{Store, keeps_deleted_text, reactions};
 use crate::wire::stored;
 
 /// Checks that no text is left, and that the exports have the hashes that they had.
@@ -77,6 +77,27 @@ pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &St
     catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;
     same(&source, &*target, &sample).await;
+}
+
+/// Also after a snapshot, which brings no index rows.
+pub(super) async fn reactions_are_found_until_they_are_deleted(place: &StoreKind) {
+    let (source, store, mut sample) = (Memory::new(2), place.open().await, Sample::new());
+    let mut steps = sample.secrets();
+    let (id, other) = (sample.message(1), sample.message(2));
+    steps.push(sample.send_bodies(vec![Body::reaction("first", id), Body::reaction("no", other)]));
+    take_all(&source, steps).await;
+    catch_up(&source, &*store, &sample, Slots::ALL).await;
+    let mut bodies = vec![Body::text("between"); 70];
+    bodies.extend([Body::reaction("undone", id), Body::reaction("last", id)]);
+    take(&*store, sample.send_bodies(bodies)).await.unwrap();
+    let conversation = sample.conversation();
+    let found =
+        async |from| reactions(&*store, conversation, (from, u64::MAX), &[id]).await.unwrap();
+    let before = found(1).await;
+    let bodies: Vec<_> = before.iter().flat_map(|run| run.bodies.clone()).collect();
+    assert_eq!(bodies, ["first", "undone", "last"].map(|text| Body::reaction(text, id)));
+    take(&*store, sample.send_bodies(vec![Body::deletion(before[1].id(0))])).await.unwrap();
+    assert_eq!(found(before[0].first_seq + 1).await, before[2..]);
 }
 
 /// There are more edits than one answer of a database holds, and more deletions than messages.

@@ -29,6 +29,8 @@ const UPTO: [u8; 1] = [0];
 const DELETIONS_INDEXED: [u8; 2] = [0, 4];
 /// Present once [`Table::Changes`] is complete, and no version without it can use the data any more.
 const CHANGES_INDEXED: [u8; 2] = [0, 5];
+/// Present once `index` has all reactions.
+const REACTIONS_INDEXED: [u8; 2] = [0, 6];
 
 #[derive(Clone)]
 pub(super) struct History {
@@ -123,6 +125,29 @@ impl History {
             }
         }
         if is_final { self.index.insert(CHANGES_INDEXED, [1]).map_err(failed) } else { Ok(()) }
+    }
+
+    /// Indexes the reactions that were stored by a version without this index. Runs only once, and
+    /// reads the whole history if `may_have_any` is true.
+    pub(super) fn index_reactions(
+        &self,
+        db: &Database,
+        may_have_any: bool,
+    ) -> Result<(), StoreError> {
+        if self.index.contains_key(REACTIONS_INDEXED).map_err(failed)? {
+            return Ok(());
+        }
+        for row in self.runs.iter().take_while(|_| may_have_any) {
+            let (key, value) = copied(row.into_inner().map_err(failed)?);
+            let rows =
+                change_index::reactions_in_rows(&[Row { table: Table::History, key, value }])?;
+            if !rows.is_empty() {
+                let mut batch = db.batch();
+                rows.iter().for_each(|row| self.put(&mut batch, row));
+                batch.commit().map_err(failed)?;
+            }
+        }
+        self.index.insert(REACTIONS_INDEXED, [1]).map_err(failed)
     }
 
     /// Indexes the changes in a value of the history. Returns its last seq.
@@ -238,6 +263,22 @@ mod tests {
         assert_eq!(found(), []);
         state.index_deletions().unwrap();
         assert_eq!(found().iter().map(|place| place.message.number).collect::<Vec<_>>(), [1, 3]);
+    }
+
+    #[test]
+    fn reactions_that_an_older_program_has_stored_are_indexed() {
+        let (dir, mut sample) = (tempfile::tempdir().unwrap(), Sample::new());
+        let state = super::super::state::StateStore::open(dir.path()).unwrap();
+        let mut steps = sample.secrets();
+        let id = sample.message(1);
+        steps.push(sample.send_bodies(vec![Body::reaction("ok", id)]));
+        steps.into_iter().for_each(|step| state.commit(step.checkpoint, step.rows).unwrap());
+        state.persist().unwrap();
+        let lookup = crate::store::Lookup::Reactions(vec![id]);
+        let found = || state.query(|t| change_index::look_up(t, &lookup)).unwrap().len();
+        assert_eq!(found(), 0);
+        state.index_deletions().unwrap();
+        assert_eq!(found(), 1);
     }
 
     #[test]

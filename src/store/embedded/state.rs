@@ -14,7 +14,7 @@ use crate::chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
 use crate::limits::WRITE_BUFFER_SYNC;
 use crate::store::record::{Checkpoint, LogId, Row, Table};
 use crate::store::tables::{Tables, is_small};
-use crate::store::{Removal, StoreError, files, format, tables};
+use crate::store::{Removal, StoreError, change_index, files, format, tables};
 use crate::wire::stored;
 use bytes::Bytes;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, LsmError, OwnedWriteBatch, PersistMode};
@@ -269,6 +269,7 @@ impl StateStore {
             if all {
                 let history = History::open(&open.db, open.next_generation)?;
                 history.index_deletions(&open.db, false)?;
+                history.index_reactions(&open.db, false)?;
                 open.import = Some(history);
                 open.next_generation += 1;
             }
@@ -281,6 +282,9 @@ impl StateStore {
         self.shared.with(|open| {
             let history = open.import.as_ref().unwrap_or(&open.history);
             let mut batch = open.db.batch();
+            for row in change_index::reactions_in_rows(rows)? {
+                history.put(&mut batch, &row);
+            }
             for row in newest(rows) {
                 if is_small(row.table) {
                     return Err(corrupt_state("cannot import rows that are not history"));
@@ -372,11 +376,13 @@ impl StateStore {
         })
     }
 
-    /// See [`History::index_deletions`] and [`History::index_changes`].
+    /// See [`History::index_deletions`], [`History::index_reactions`] and
+    /// [`History::index_changes`].
     pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
         self.shared.with(|open| {
             let format = format_of(&open.state)?;
             open.history.index_deletions(&open.db, format >= EDITS_FORMAT)?;
+            open.history.index_reactions(&open.db, format >= EDITS_FORMAT)?;
             open.history.index_changes(&open.db, format >= SAFEGUARDS_FORMAT)
         })
     }

@@ -8,7 +8,7 @@ use super::fields::{EXPORTS, FieldReader, MESSAGES, int, ints};
 use super::history::{IDS_PER_QUERY, ValidRange};
 use super::messages;
 use crate::chat::ids::{ConversationId, MessageId};
-use crate::chat::message::{KIND_DELETION, KIND_EDIT};
+use crate::chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use crate::store::{EditPlace, Lookup, Position, StoreError};
 use crate::wire::stored;
 use bytes::Bytes;
@@ -49,6 +49,7 @@ impl Changes<'_> {
             Lookup::EditsAfter(places) => self.edits_with_text(places).await,
             Lookup::DeletionBefore(places) => self.last_deletions(places).await,
             Lookup::Written(ids) => self.written(ids).await,
+            Lookup::Reactions(ids) => self.of_kind(KIND_REACTION, ids, None).await,
         }
     }
 

@@ -1,6 +1,6 @@
 //! History reads that one server requests from another.
 
-use crate::chat::ids::{ConversationId, DeviceId, Group};
+use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId};
 use crate::chat::message::Run;
 use crate::chat::search::Pattern;
 use crate::chat::shards::Slots;
@@ -26,6 +26,8 @@ pub(crate) enum Read {
     Find(Span, Probe),
     /// The location of a device's message with this send number.
     Sent(DeviceId, Group, u64),
+    /// The stored reactions to these messages within the span.
+    Reactions(Span, Vec<MessageId>),
 }
 
 #[derive(Clone, Debug)]
@@ -46,7 +48,7 @@ pub(crate) struct HistoryAnswer {
     pub removed_upto: u64,
     /// For [`Read::Page`]: encoded `Runs`, each with its first seq.
     pub values: Vec<(u64, Bytes)>,
-    /// For [`Read::Find`], with the first seq that was searched, and its time.
+    /// For [`Read::Reactions`]; for [`Read::Find`], with the first seq that was searched, and its time.
     pub matches: Vec<Run>,
     pub searched_from: u64,
     pub searched_at_ms: u64,
@@ -65,6 +67,10 @@ impl HistoryRequest {
                 sender: probe.sender().as_ref().map(Into::into),
             }),
             Read::Sent(device, group, number) => PbRead::Sent(number_to(*device, *group, *number)),
+            Read::Reactions(span, messages) => PbRead::Reactions(pb::HistoryReactions {
+                span: Some(span_to(*span)),
+                messages: convert::each(messages),
+            }),
         };
         convert::write(&pb::HistoryRequest { applied: self.applied, read: Some(read) })
     }
@@ -77,6 +83,10 @@ impl HistoryRequest {
                 let pattern = convert::need(Pattern::new(&find.words), "word")?;
                 let probe = Probe::new(pattern, find.sender.map(TryInto::try_into).transpose()?);
                 Read::Find(span_from(convert::need(find.span, "span")?)?, probe)
+            }
+            PbRead::Reactions(wanted) => {
+                let span = span_from(convert::need(wanted.span, "span")?)?;
+                Read::Reactions(span, convert::all(wanted.messages)?)
             }
             PbRead::Sent(sent) => {
                 Read::Sent(convert::device(&sent.device)?, convert::group(sent.group)?, sent.number)
@@ -184,7 +194,8 @@ mod tests {
             };
             let mut encoded = vec![answer.clone().encode()];
             assert_eq!(HistoryAnswer::decode(encoded[0].clone()), Ok(answer));
-            for read in [Read::Page(span), find, Read::Sent(runs[0].device, 1, 2)] {
+            let reactions = Read::Reactions(span, vec![runs[0].id(0)]);
+            for read in [Read::Page(span), find, reactions, Read::Sent(runs[0].device, 1, 2)] {
                 let request = HistoryRequest { applied: rng.random(), read };
                 let decoded = HistoryRequest::decode(request.encode()).unwrap();
                 assert_eq!(format!("{decoded:?}"), format!("{request:?}"));

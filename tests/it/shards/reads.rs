@@ -270,3 +270,31 @@ fn the_messages_of_a_user_are_exported_and_deleted_on_all_holders() {
         assert!(!stored.is_empty() && stored.values().all(|text| !text.contains("message 00")));
     }
 }
+
+#[test]
+fn a_page_brings_changes_that_another_server_holds() {
+    let cluster = Sharded::start(CAPACITIES, 1);
+    let mut history = History::fill(&cluster, 16, 2);
+    let is_split = |room: &ConversationId| {
+        cluster.holders(*room, 1) != cluster.holders(*room, RANGE_MESSAGES + 1)
+    };
+    let at = history.rooms.iter().position(is_split).unwrap();
+    let (room, to) = (history.rooms[at], Target::Conversation(history.rooms[at]));
+    let id = history.messages[&(room, 2)].0;
+    let filler = |count| vec![(to, Body::text("x")); count];
+    // In entries of their own: every server stores a row that has an edit.
+    for bodies in [
+        filler(RANGE_MESSAGES as usize / 2),
+        vec![(to, Body::reaction("near", id))],
+        filler(RANGE_MESSAGES as usize / 2),
+        vec![(to, Body::reaction("far", id))],
+        vec![(to, Body::edit("cancelled", id))],
+        filler(300),
+    ] {
+        history.send(&cluster, 1, &bodies);
+    }
+    let mut screen = cluster.person("alice").screen();
+    screen.wait_for(SOON, &format!("#r{at:03}"));
+    screen.keys(&format!("/go #r{at:03}/2\r"));
+    screen.wait_for(SOON, "cancelled  edited · [far, near]");
+}

@@ -29,6 +29,9 @@ pub(crate) struct Driver {
     pub mailbox: Mailbox,
     pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
     pub permits: Permits,
+    /// Set while the outputs of a fetch are executed that also asks for later changes. The
+    /// session's messages have no field for that.
+    pub with_changes: bool,
     /// Set at the login.
     pub device: Option<DeviceId>,
     /// The bytes of this session's messages that wait to be committed. Set at the login.
@@ -54,6 +57,7 @@ impl Driver {
             mailbox,
             queries,
             permits,
+            with_changes: false,
             device: None,
             held: None,
             place: None,
@@ -99,7 +103,8 @@ impl Driver {
                 return Some(output);
             }
             Output::Ask(query) => {
-                let answer = queries::answer(Arc::clone(&self.ctx), self.peer.ip(), query);
+                let (ctx, peer) = (Arc::clone(&self.ctx), self.peer.ip());
+                let answer = queries::answer(ctx, peer, query, self.with_changes);
                 self.queries.push(Box::pin(answer));
             }
             Output::BeginLogin(device) => self.mailbox.begin_login(device),

@@ -97,6 +97,22 @@ impl Chat {
         }
     }
 
+    /// A page with its later changes, and the seq at which it ends.
+    fn page(&self, who: u8, conversation: ConversationId, to: u64) -> (Vec<Run>, u64) {
+        let fetch = Fetch { request: 1, conversation, from: 1, to, current: false };
+        let Server { history, state, .. } = &self.server;
+        let page = block_on(queries::history(history, state, user(who), fetch)).unwrap();
+        let page = block_on(queries::with_later_changes(history, state, user(who), page));
+        match decode_server(page.unwrap()).unwrap() {
+            ServerMsg::History { runs, to, .. } => (runs, to),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn last_seq(&self, conversation: ConversationId) -> u64 {
+        self.server.state.read(|r| r.state.last_seq(conversation)).unwrap()
+    }
+
     fn irc_history(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
         let (from, towards) = (Anchor::End, Some(Anchor::Start));
         let wanted =
@@ -347,4 +363,42 @@ fn moderators_delete_the_notes_with_free_text_even_in_an_archived_room() {
     let present = Body::deletion(with(&chat, "topic secret 3").unwrap());
     chat.post(OPS, &[present]);
     assert_eq!((topic(&chat), with(&chat, "topic secret 3")), (String::new(), None));
+}
+
+#[test]
+fn a_page_brings_the_later_changes_of_the_messages_that_its_reader_sees() {
+    let mut chat = Chat::new();
+    let hidden = chat.post(BOARD, &[Body::text("hidden")]);
+    chat.add_bob(BOARD);
+    let [kept, deleted] = ["kept", "deleted"].map(|text| chat.post(BOARD, &[Body::text(text)]));
+    let to = chat.last_seq(BOARD);
+    let later = chat.post(BOARD, &[Body::text("later")]);
+    for (id, name) in [(hidden, "hidden"), (kept, "kept"), (deleted, "deleted"), (later, "later")] {
+        let edit = |version| Body::edit(format!("{name} {version}"), id);
+        chat.post(BOARD, &[edit(2), edit(3), Body::reaction(format!("{name}!"), id)]);
+    }
+    chat.post(OPS, &[Body::edit("elsewhere", kept), Body::reaction("elsewhere", kept)]);
+    let undone = [Body::edit("undone", kept), Body::reaction("undone", kept)];
+    let [edit, reaction] = undone.map(|body| chat.post(BOARD, &[body]));
+    chat.post(BOARD, &[deleted, edit, reaction].map(Body::deletion));
+    let (runs, end) = chat.page(BOB, BOARD, to);
+    assert_eq!(texts(&runs), ["kept", "kept 3", "kept!"]);
+    assert_eq!(end, to);
+    let all = ["hidden", "kept", "hidden 3", "hidden!", "kept 3", "kept!"];
+    assert_eq!(texts(&chat.page(ALICE, BOARD, to).0), all);
+}
+
+#[test]
+fn a_page_ends_early_to_make_room_for_its_edits() {
+    let mut chat = Chat::new();
+    let ids: Vec<_> = (0..100).map(|_| chat.post(OPS, &[Body::text("short")])).collect();
+    let to = chat.last_seq(OPS);
+    for id in &ids {
+        chat.post(OPS, &[Body::edit("x".repeat(crate::limits::BODY_BYTES), *id)]);
+    }
+    let (runs, end) = chat.page(ALICE, OPS, to);
+    let (page, changes): (Vec<_>, Vec<_>) = runs.into_iter().partition(|run| run.first_seq <= end);
+    assert_eq!((texts(&page).len(), page.last().unwrap().last_seq()), (8, end));
+    let edited = changes.iter().map(|run| run.bodies[0].refers_to.unwrap());
+    assert_eq!(edited.collect::<Vec<_>>(), ids[..8]);
 }

@@ -109,6 +109,8 @@ fn a_page_shows_the_later_changes_of_its_messages() {
         let mut b = Bench::cold(100, 24);
         b.ready(2);
         b.talk(1, &[ALICE, BOB], 1_000, read);
+        // A server pushes the newest messages.
+        stored.page(901, 1_000).into_iter().for_each(|run| b.tell(ClientEvent::Messages(run)));
         b.keys(keys);
         stored.serve(&mut b);
         shows(&b, "cancelled  edited · [ok]");
