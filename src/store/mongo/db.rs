@@ -8,7 +8,7 @@ use super::{fields, lock};
 use crate::limits::{STORE_ATTEMPT, STORE_TIMEOUT};
 use crate::store::StoreError;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
-use mongodb::options::{ClientOptions, ReadConcern, ReadPreference, SelectionCriteria};
+use mongodb::options::{ClientOptions, Hint, ReadConcern, ReadPreference, SelectionCriteria};
 use mongodb::{Client, Database};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -34,6 +34,8 @@ const DRIVER: Duration = Duration::from_millis(1500);
 
 /// The server's code for a collection that does not exist.
 const NO_SUCH_COLLECTION: i32 = 26;
+/// Its code for, among others, a hint that names no usable index.
+const BAD_VALUE: i32 = 2;
 
 pub(super) struct Db {
     client: Client,
@@ -215,19 +217,16 @@ impl Db {
         self.with_retries(list).await
     }
 
-    /// Whether the server says at once that it is building this index.
+    /// Whether the server is building this index: it lists it, but refuses to use it.
     pub(super) async fn is_building(&self, collection: &str, index: &str) -> bool {
-        let list = doc! { "listIndexes": collection, "includeBuildUUIDs": true };
-        let Ok(Ok(reply)) = timeout(STORE_ATTEMPT, self.database.run_command(list)).await else {
-            return false;
+        let collection = self.database.collection::<Document>(collection);
+        let ask = async {
+            let names = collection.list_index_names().await.unwrap_or_default();
+            let read = collection.find_one(doc! {}).hint(Hint::Name(index.to_owned())).await;
+            let is_refused = read.is_err_and(|error| code(&error) == Some(BAD_VALUE));
+            is_refused && names.iter().any(|name| name == index)
         };
-        let all = reply.get_document("cursor").and_then(|cursor| cursor.get_array("firstBatch"));
-        // Only an unfinished index is wrapped in `spec`.
-        let mut unfinished = all
-            .into_iter()
-            .flatten()
-            .filter_map(|one| one.as_document()?.get_document("spec").ok()?.get_str("name").ok());
-        unfinished.any(|name| name == index)
+        timeout(STORE_TIMEOUT, ask).await.unwrap_or(false)
     }
 
     /// Called before reads. After a change of primary, waits until the new one has all acknowledged

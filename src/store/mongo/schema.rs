@@ -5,6 +5,10 @@ use super::exports::WRITTEN_IDS;
 use super::fields::{EXPORTS, MESSAGES};
 use crate::store::StoreError;
 use mongodb::bson::{Document, doc};
+use std::time::Duration;
+
+/// How often the database is asked whether it has built an index.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The index of exports: name, fields, unique.
 const OF_EXPORTS: (&str, &[&str], bool) = ("entry", &["entry"], false);
@@ -46,6 +50,9 @@ pub(super) async fn make(db: &Db) -> Result<(), StoreError> {
                 return Err(error);
             }
             tracing::info!(collection, name, "waiting for the database to build an index");
+            while db.is_building(collection, &name).await {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
         }
     }
     Ok(())
