@@ -40,7 +40,6 @@ fn number(error: &io::Error) -> Option<i32> {
 /// A prefix for the error's text that says whether the disk is full or failing; empty if it is
 /// neither.
 pub(super) fn disk_prefix(error: &io::Error) -> &'static str {
-    let too_many = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE];
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "the disk is full: ",
         ErrorKind::PermissionDenied
@@ -49,9 +48,17 @@ pub(super) fn disk_prefix(error: &io::Error) -> &'static str {
         | ErrorKind::AlreadyExists
         | ErrorKind::NotADirectory
         | ErrorKind::IsADirectory => "",
-        _ if number(error).is_some_and(|n| too_many.iter().any(|e| e.raw_os_error() == n)) => "",
+        // A time limit of this program, whose text says what was too slow.
+        ErrorKind::TimedOut if number(error).is_none() => "",
+        _ if has_too_many_open(error) => "",
         _ => "the disk failed: ",
     }
+}
+
+/// Whether the process or the system may open no more files.
+pub(super) fn has_too_many_open(error: &io::Error) -> bool {
+    let too_many = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE];
+    too_many.iter().any(|errno| number(error) == Some(errno.raw_os_error()))
 }
 
 /// Whether a read failed because of the data, not because of the disk or permissions.

@@ -5,12 +5,16 @@ use super::fence;
 use super::fields::{EXPORTS, MESSAGES};
 use super::flush::Flush;
 use super::{exports, messages};
+use crate::chat::message::Body;
 use crate::store::StoreError;
 use crate::store::deletions::Cleared;
 use crate::store::record::Table;
 use crate::store::tables::unreadable;
 use crate::wire::stored;
 use mongodb::bson::{Document, doc};
+
+/// Messages that one command changes.
+const PORTION: usize = 500;
 
 impl Flush {
     /// Writes the placeholders of deleted messages and exports, whose documents must exist.
@@ -25,31 +29,39 @@ impl Flush {
                 in_exports.append(&mut updates_of_exports(one)?);
                 continue;
             }
-            for (is_change, update) in updates_of_messages(one)? {
-                if is_change { in_changes.push(update) } else { in_messages.push(update) }
+            for (id, body) in tombstones(one)? {
+                let list = if body.is_change() { &mut in_changes } else { &mut in_messages };
+                list.push((id, body));
             }
         }
         fence::update(&self.db, &self.lease, EXPORTS, in_exports).await?;
-        fence::update(&self.db, &self.lease, MESSAGES, in_changes).await?;
-        fence::update(&self.db, &self.lease, MESSAGES, in_messages).await.map(drop)
+        for portion in in_changes.chunks(PORTION).chain(in_messages.chunks(PORTION)) {
+            fence::update(&self.db, &self.lease, MESSAGES, updates_of_messages(portion)).await?;
+        }
+        Ok(())
     }
 }
 
-/// The updates of messages, and whether each is an edit or another change.
-fn updates_of_messages(cleared: &Cleared) -> Result<Vec<(bool, Document)>, StoreError> {
+/// The `_id` and the new body of each message that has lost its content.
+fn tombstones(cleared: &Cleared) -> Result<Vec<(String, Body)>, StoreError> {
     let (runs, _) = stored::decode_runs(cleared.row.value.clone()).map_err(unreadable)?;
-    let mut updates = Vec::new();
-    for run in &runs {
-        let bodies = run.bodies.iter().zip(run.first_seq..);
-        updates.extend(bodies.filter(|(_, seq)| cleared.places.contains(seq)).map(
-            |(body, seq)| {
-                let id = messages::key(run.conversation, seq);
-                let update = doc! { "q": { "_id": id }, "u": messages::new_body(body) };
-                (body.is_change(), update)
-            },
-        ));
+    let mut all = Vec::new();
+    for run in runs {
+        let bodies = run.bodies.into_iter().zip(run.first_seq..);
+        let changed = bodies.filter(|(_, seq)| cleared.places.contains(seq));
+        all.extend(changed.map(|(body, seq)| (messages::key(run.conversation, seq), body)));
     }
-    Ok(updates)
+    Ok(all)
+}
+
+/// Neighbours with the same body, such as the edits of one message, share a statement.
+fn updates_of_messages(tombstones: &[(String, Body)]) -> Vec<Document> {
+    let update = |same: &[(String, Body)]| {
+        let (_, body) = same.first()?;
+        let ids: Vec<String> = same.iter().map(|(id, _)| id.clone()).collect();
+        Some(doc! { "q": { "_id": { "$in": ids } }, "u": messages::new_body(body), "multi": true })
+    };
+    tombstones.chunk_by(|(_, a), (_, b)| a == b).filter_map(update).collect()
 }
 
 fn updates_of_exports(cleared: &Cleared) -> Result<Vec<Document>, StoreError> {
