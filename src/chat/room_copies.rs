@@ -251,8 +251,9 @@ impl State {
         if self.is_local(received.sender) {
             return self.name_of(received.sender);
         }
-        let is_note = received.bodies.iter().all(|body| body.kind == KIND_NOTE);
-        if is_note && received.sender.number == 0 {
+        let may_be_deleted = self.meta.format >= SAFEGUARDS_FORMAT;
+        let is_note = |body: &Body| body.kind == KIND_NOTE || (may_be_deleted && body.is_deleted());
+        if received.bodies.iter().all(is_note) && received.sender.number == 0 {
             return String::new();
         }
         let full = FullName::fold(&with_cluster(&received.sender_name, alias));

@@ -5,7 +5,7 @@
 use super::ClientEvent;
 use super::journal::{self, Journal};
 use crate::chat::ids::{ClusterId, ConversationId, MessageId, UserId};
-use crate::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, Run};
+use crate::chat::message::{Body, KIND_DELETION, KIND_NOTE, Run};
 use crate::chat::write::RoomRole;
 use crate::wire::client::{decode_server, encode_server};
 use crate::wire::message::{ConversationInfo, MarkEntry, RoomInfo, ServerMsg};
@@ -399,7 +399,8 @@ fn set_read(room: &mut RoomInfo, last_seq: u64, read: u64) {
     room.mentions = room.mentions.min(u32::try_from(left).unwrap_or(u32::MAX));
 }
 
-/// Removes the texts of deleted messages and of their edits. Returns false if there are none.
+/// Removes the texts of deleted messages and of their edits and reactions. Returns false if there
+/// are none.
 fn clear_deleted(chat: &mut RecentConversation) -> bool {
     // In rooms, the cluster has checked who deletes. In direct conversations, only the author may.
     let in_room = chat.info.room.is_some();
@@ -413,8 +414,7 @@ fn clear_deleted(chat: &mut RecentConversation) -> bool {
     for run in &mut chat.runs {
         let (first, author) = (run.id(0), author(run.sender));
         for (body, number) in run.bodies.iter_mut().zip(run.first_number..) {
-            let edited = body.refers_to.filter(|_| body.kind == KIND_EDIT);
-            let mut ids = edited.into_iter().chain([MessageId { number, ..first }]);
+            let mut ids = body.subject().into_iter().chain([MessageId { number, ..first }]);
             let has_text = body.kind != KIND_DELETION && !body.is_deleted();
             if has_text && ids.any(|id| deleted.contains(&(id, author))) {
                 *body = body.deleted();

@@ -11,9 +11,10 @@ use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{EditPlace, Store, StoreError};
-use crate::chat::ids::{ConversationId, DeviceId, MessageId, UserId};
-use crate::chat::link::{ChainHash, Export, LinkNumber, chain_hash};
+use crate::chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
+use crate::chat::link::{ChainHash, Export, LinkNumber, RoomExport, RoomNews, chain_hash};
 use crate::chat::message::{KIND_DELETION, KIND_EDIT, Run};
+use crate::chat::note::Note;
 use crate::chat::shards::Slots;
 use crate::chat::write::Write;
 use crate::wire::stored;
@@ -398,31 +399,38 @@ pub(super) fn clear_runs(runs: &mut [Run], is_deleted: impl Fn(MessageId) -> boo
     }
 }
 
-/// Replaces deleted messages in exports with placeholders; `is_deleted` gets their device and
-/// number. `before` is the chain hash before the exports; the hashes after them stay as they are.
+/// Replaces deleted messages in exports with placeholders; `is_deleted` gets their device, group
+/// and number. `before` is the chain hash before the exports; the hashes after them stay as they are.
 /// Returns the offsets of the exports that change.
 pub(super) fn clear_exported(
     before: ChainHash,
     items: &mut [Export],
-    is_deleted: impl Fn(DeviceId, u64) -> bool,
+    is_deleted: impl Fn(DeviceId, Group, u64) -> bool,
 ) -> Vec<u64> {
     let (mut hash, mut changed) = (before, Vec::new());
+    let topics = deleted_topics(items, &is_deleted);
     for (item, offset) in items.iter_mut().zip(0..) {
         hash = chain_hash(&hash, item);
-        let (device, first_number, bodies) = match item {
+        if let Export::Room(RoomExport { room, news: RoomNews::Settings(settings), .. }) = item
+            && topics.contains(&(*room, settings.topic.clone()))
+        {
+            settings.topic.clear();
+            *item = with_hash(item.clone(), hash);
+            changed.push(offset);
+        }
+        let (device, group, first_number, bodies) = match item {
             Export::Messages(messages) | Export::Deleted { messages, .. } => {
-                (messages.device, messages.first_number, &mut messages.bodies)
+                (messages.device, 0, messages.first_number, &mut messages.bodies)
             }
             Export::Room(room) | Export::DeletedInRoom { room, .. } => match room.run_mut() {
-                // Other groups are those of notes and of messages from third clusters.
-                Some(run) if run.group == 0 => (run.device, run.first_number, &mut run.bodies),
-                _ => continue,
+                Some(run) => (run.device, run.group, run.first_number, &mut run.bodies),
+                None => continue,
             },
             Export::Marks(_) => continue,
         };
         let mut is_changed = false;
         for (body, number) in bodies.iter_mut().zip(first_number..) {
-            if body.has_content() && is_deleted(device, number) {
+            if body.has_content() && is_deleted(device, group, number) {
                 *body = body.deleted();
                 is_changed = true;
             }
@@ -433,6 +441,23 @@ pub(super) fn clear_exported(
         }
     }
     changed
+}
+
+/// The topics of the deleted notes in these exports, with their rooms. The settings that were
+/// exported with such a note have the topic, too.
+fn deleted_topics(
+    items: &[Export],
+    is_deleted: &impl Fn(DeviceId, Group, u64) -> bool,
+) -> BTreeSet<(ConversationId, String)> {
+    let topic = |item: &Export| {
+        let Export::Room(export) = item else { return None };
+        let run = export.run().filter(|run| is_deleted(run.device, run.group, run.first_number))?;
+        match Note::of(run.bodies.first()?)? {
+            Note::Topic(topic) if run.group == Group::MAX => Some((export.room, topic)),
+            _ => None,
+        }
+    };
+    items.iter().filter_map(topic).collect()
 }
 
 /// An export without the content of deleted messages, and the chain hash that it had.
@@ -451,9 +476,31 @@ fn with_hash(export: Export, hash: ChainHash) -> Export {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::ids::ClusterId;
+    use crate::chat::link::SharedSettings;
     use crate::chat::scripts::seeds;
+    use crate::chat::space::placeholders;
     use crate::wire::random;
     use rand::Rng;
+
+    #[test]
+    fn a_deleted_topic_also_leaves_the_settings_that_were_exported_with_it() {
+        let room = ConversationId(1);
+        let exports = |topic: &str, seq| {
+            let (bodies, topic) = (vec![Note::Topic(topic.to_owned()).body()], topic.to_owned());
+            let run = Run { bodies, ..placeholders(ClusterId::default(), room, (seq, seq), 1) };
+            let settings = SharedSettings { topic, ..SharedSettings::default() };
+            [RoomNews::Settings(settings), RoomNews::Posted { run, members: 1 }]
+                .map(|news| Export::Room(RoomExport { began_ms: 0, room, news }))
+        };
+        let mut items = [exports("secret", 1), exports("deploys", 2)].concat();
+        let hash = |items: &[Export]| items.iter().fold([7; 32], |all, it| chain_hash(&all, it));
+        let before = hash(&items[..1]);
+        assert_eq!(clear_exported([7; 32], &mut items, |_, group, _| group == 0), [0; 0]);
+        assert_eq!(clear_exported([7; 32], &mut items, |_, _, number| number == 1), [0, 1]);
+        assert_eq!(hash(&items[..1]), before);
+        assert!(!format!("{items:?}").contains("secret"), "{items:?}");
+    }
 
     #[test]
     fn deletion_is_idempotent() {
@@ -469,7 +516,7 @@ mod tests {
             let mut items: Vec<Export> = (0..6).map(|_| random::export(rng)).collect();
             let known = hashes(&items);
             let odd = rng.random_range(0..2);
-            let is_deleted = |_: DeviceId, number: u64| number % 2 == odd;
+            let is_deleted = |_: DeviceId, _: Group, number: u64| number % 2 == odd;
             clear_exported(before, &mut items, is_deleted);
             assert_eq!(hashes(&items), known);
             let once = items.clone();

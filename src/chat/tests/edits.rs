@@ -2,13 +2,14 @@
 //! their own.
 
 use super::founded;
-use crate::chat::command::{Command, Send, Target};
+use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target};
 use crate::chat::event::{Event, Outcome};
-use crate::chat::ids::MessageId;
+use crate::chat::ids::{ChangeId, ConversationId, Group, MessageId};
 use crate::chat::message::Body;
 use crate::chat::refusal::Refusal;
 use crate::chat::scripts::{CLUSTER, device, user};
-use crate::chat::state::{FORMAT, ROOMS_FORMAT, State};
+use crate::chat::state::{FORMAT, ROOMS_FORMAT, SHARDS_FORMAT, State};
+use crate::chat::write::RoomRole;
 use crate::limits;
 
 const ALICE: u8 = 1;
@@ -33,8 +34,12 @@ fn last_number(state: &State, by: u8) -> u64 {
 
 /// Sends the next message of a user.
 fn post(state: &mut State, from: u8, to: u8, body: Body) -> Result<(), Refusal> {
+    post_to(state, from, Target::User(user(to.into())), body)
+}
+
+fn post_to(state: &mut State, from: u8, to: Target, body: Body) -> Result<(), Refusal> {
     let (device, confirmed) = (device(from), last_number(state, from));
-    let (first_number, to, bodies) = (confirmed + 1, Target::User(user(to.into())), vec![body]);
+    let (first_number, bodies) = (confirmed + 1, vec![body]);
     let send = Send { device, epoch: 1, group: 0, first_number, confirmed, to, bodies };
     let events = state.apply(0, &[Command::Send(send)]).events;
     let outcome = events.iter().find_map(|event| match event {
@@ -98,4 +103,29 @@ fn before_the_format_a_change_is_a_message_as_any_other() {
     assert_eq!(post(&mut state, BOB, ALICE, forged.clone()), Ok(()));
     state.apply(0, &[Command::SetFormat(FORMAT)]);
     assert_eq!(post(&mut state, BOB, ALICE, forged), Err(Refusal::NotAuthor));
+}
+
+#[test]
+fn earlier_formats_delete_neither_notes_nor_messages_of_archived_rooms() {
+    let (mut state, room) = (at(SHARDS_FORMAT), ConversationId(1));
+    let change = |state: &mut State, count: u8, action| {
+        let (by, change) = (Requester::Operator, ChangeId([count; 16]));
+        state.apply(0, &[Command::ChangeRoom(ChangeRoom { by, change, room, action })]);
+    };
+    let (name, topic, to) = ("ops".to_owned(), String::new(), Target::Conversation(room));
+    change(&mut state, 1, RoomAction::Create { name, topic, private: false });
+    change(&mut state, 2, RoomAction::SetRole { user: user(ALICE.into()), role: RoomRole::Owner });
+    assert_eq!(post_to(&mut state, ALICE, to, Body::text("hello")), Ok(()));
+    let note =
+        MessageId { device: state.note_device(room), group: Group::MAX, ..message(ALICE, 1) };
+    let delete = |state: &mut State, id| post_to(state, ALICE, to, Body::deletion(id));
+    assert_eq!(delete(&mut state, note), Err(Refusal::NoSuchMessage));
+    change(&mut state, 3, RoomAction::Set { setting: RoomSetting::Archived(true), version: 0 });
+    assert_eq!(delete(&mut state, message(ALICE, 1)), Err(Refusal::Archived));
+    state.apply(0, &[Command::SetFormat(FORMAT)]);
+    assert_eq!([note, message(ALICE, 1)].map(|id| delete(&mut state, id)), [Ok(()); 2]);
+    let elsewhere = MessageId { device: state.note_device(ConversationId(2)), ..note };
+    assert_eq!(delete(&mut state, elsewhere), Err(Refusal::NoSuchMessage));
+    let edit = Body::edit("bye", message(ALICE, 1));
+    assert_eq!(post_to(&mut state, ALICE, to, edit), Err(Refusal::Archived));
 }

@@ -84,7 +84,8 @@ impl Deletions {
         }
         let value = if row.table == Table::Exports {
             let (before, mut items) = stored::decode_exports(row.value).map_err(unreadable)?;
-            let is_deleted = |device, number| self.deleted.contains(&(device, 0, number));
+            let is_deleted =
+                |device, group, number| self.deleted.contains(&(device, group, number));
             deletions::clear_exported(before, &mut items, is_deleted);
             stored::encode_exports(&before, &items)
         } else {

@@ -3,7 +3,7 @@
 
 use super::known::{KnownDeletions, PORTION, places, positions};
 use super::{Change, ChangeKind, Cleared, Lookup, clear_exported, of_kind};
-use crate::chat::ids::{DeviceId, MessageId};
+use crate::chat::ids::{DeviceId, Group, MessageId};
 use crate::store::history_row::HistoryRow;
 use crate::store::record::{Row, Table};
 use crate::store::tables::unreadable;
@@ -22,7 +22,7 @@ pub(super) struct Draft<'a> {
     /// Values of exports by key.
     exports: BTreeMap<Bytes, Bytes>,
     /// Deleted messages, and the log entries whose exports may have them.
-    deleted: BTreeSet<(DeviceId, u64)>,
+    deleted: BTreeSet<(DeviceId, Group, u64)>,
     entries: BTreeSet<u64>,
     /// Deleted messages that may have been written for rooms of other clusters. They were exported
     /// by an earlier entry than the one that added them to the room.
@@ -96,7 +96,7 @@ impl<'a> Draft<'a> {
         // export before the deletion.
         let note = |id: MessageId, in_room: bool| {
             self.entries.insert(index);
-            self.deleted.insert((id.device, id.number));
+            self.deleted.insert((id.device, id.group, id.number));
             self.written.extend(in_room.then_some(id));
         };
         self.cleared.extend(self.deletions.clear(&mut row, removed_upto, note));
@@ -106,7 +106,9 @@ impl<'a> Draft<'a> {
     /// Removes the content of messages from the exports of their log entry.
     pub(super) fn clear_exports(&mut self, index: u64, ids: &[MessageId]) {
         self.entries.insert(index);
-        self.deleted.extend(ids.iter().map(|id| (id.device, id.number)));
+        // Notes stay: the other cluster may still need the room's topic.
+        let sent = ids.iter().filter(|id| id.group == 0);
+        self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
     }
 
     /// Removes the content of messages for rooms of other clusters from the exports to those
@@ -128,7 +130,8 @@ impl<'a> Draft<'a> {
             return Ok(());
         }
         let ids: Vec<MessageId> = self.written.iter().copied().collect();
-        self.deleted.extend(ids.iter().map(|id| (id.device, id.number)));
+        let sent = ids.iter().filter(|id| id.group == 0);
+        self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
         let places = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
         let places: BTreeSet<_> =
             places.filter_map(|place| Some((place.conversation.link()?, place.seq))).collect();
@@ -147,7 +150,8 @@ impl<'a> Draft<'a> {
         for (key, value) in self.exports {
             let (_, first) = stored::parse_exports_key(&key).map_err(unreadable)?;
             let (before, mut items) = stored::decode_exports(value).map_err(unreadable)?;
-            let is_deleted = |device, number| self.deleted.contains(&(device, number));
+            let is_deleted =
+                |device, group, number| self.deleted.contains(&(device, group, number));
             let changed = clear_exported(before, &mut items, is_deleted);
             if !changed.is_empty() {
                 let value = stored::encode_exports(&before, &items);
