@@ -227,8 +227,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "a part of the history of {{ $labels.job }} is only on servers that are down"
-          action: "start them; rustchat status shows which"
+          summary: "a part of the history of {{ $labels.job }} is only on servers that are down or behind"
+          action: "rustchat status shows which servers to start or wait for"
 
       - alert: RustchatHistoryLost
         expr: >

@@ -433,8 +433,8 @@ tests:
         job: rustchat
         severity: critical
       exp_annotations:
-        summary: a part of the history of rustchat is only on servers that are down
-        action: start them; rustchat status shows which
+        summary: a part of the history of rustchat is only on servers that are down or behind
+        action: rustchat status shows which servers to start or wait for
 - interval: 30s
   input_series:
   - series: rustchat_shard_lost_slots{job="rustchat",instance="n1"}

@@ -90,8 +90,9 @@ async fn authenticate(
         if !proof.is_node(theirs.node_id) {
             return Err(format!("its certificate is not for server {}", theirs.node_id).into());
         }
-        if theirs.node_id > context.shared.node_id {
-            called.store(context.shared.called_by(theirs), Ordering::Relaxed);
+        // An unknown server is refused as such below, so that the log says what is missing.
+        if theirs.node_id > context.shared.node_id && context.shared.called_by(theirs) {
+            called.store(true, Ordering::Relaxed);
             return Err("the server with the lower node ID connects".into());
         }
         context.check_hello(theirs.node_id, theirs, HelloStage::Connecting)

@@ -50,8 +50,8 @@ pub enum BackupError {
     #[error("no majority answers, so this server may be out of date")]
     NoQuorum,
     #[error(
-        "no holder answers for {} of {SLOTS} slots of the history: start the servers that are \
-         down, or make a partial backup with --stale-ok",
+        "no holder answers for {} of {SLOTS} slots of the history: see `rustchat status` for the \
+         holders that are down or behind, or make a partial backup with --stale-ok",
         .0.len()
     )]
     NoHolder(Slots),

@@ -87,7 +87,10 @@ async fn a_foreign_peer_is_told_why_it_is_refused() {
     let two = start(2, &nodes, Gate::new(|_| false));
     let good = hello(1, 2);
     for (bad, reason) in [
-        (PeerHello { node_id: 7, ..good.clone() }, "the server with the lower node ID connects"),
+        (
+            PeerHello { node_id: 7, ..good.clone() },
+            "there is no other server 7 in nodes.conf or the membership",
+        ),
         (
             PeerHello { node_id: 2, ..good.clone() },
             "there is no other server 2 in nodes.conf or the membership",
