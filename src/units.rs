@@ -31,7 +31,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
         _ => duration_with_unit(text),
     };
     time.ok_or_else(|| {
-        format!("{text:?} is not a duration; write it like 30s, 5m (minutes), 12h, 7d, 2w or 1y")
+        format!("{text:?} is not a duration; write it like 2s, 5m (minutes), 12h, 7d, 2w or 1y")
     })
 }
 
