@@ -19,7 +19,7 @@ use crate::chat::event::Outcome;
 use crate::tls::{Fingerprint, KeyChanged};
 use crate::wire::client::{decode_server, encode_request};
 use crate::wire::connection::ConnError;
-use crate::wire::message::OutcomeRun;
+use crate::wire::message::{ClientMsg, OutcomeRun};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::io;
@@ -325,18 +325,20 @@ impl Driver {
         }
     }
 
+    fn send_frame(&mut self, message: &ClientMsg) {
+        if let Some(conn) = self.link.conn() {
+            let with_changes = self.session.requests.wants_changes(message);
+            conn.writer.push(&encode_request(message, with_changes));
+        }
+    }
+
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
         // Before the outcomes that they are about.
         self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
         while let Some(output) = self.session.pop() {
             match output {
-                Output::Send(message) => {
-                    if let Some(conn) = self.link.conn() {
-                        let with_changes = self.session.requests.wants_changes(&message);
-                        conn.writer.push(&encode_request(&message, with_changes));
-                    }
-                }
+                Output::Send(message) => self.send_frame(&message),
                 Output::Event(event) => self.on_event(event),
                 Output::Confirmed(upto) => {
                     self.shared.outbox().confirm(upto);

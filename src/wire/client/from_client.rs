@@ -83,9 +83,7 @@ impl From<&ClientMsg> for Frame {
                 after: after.as_ref().map(Into::into),
             }),
             ClientMsg::Search(search) => Self::Search(search.into()),
-            ClientMsg::StopSearch { request } => {
-                Self::StopSearch(pb::StopSearch { request: *request })
-            }
+            &ClientMsg::StopSearch { request } => Self::StopSearch(pb::StopSearch { request }),
             ClientMsg::SetPresence { visible, others } => {
                 Self::SetPresence(pb::SetPresence { visible: *visible, others: *others })
             }
