@@ -422,6 +422,7 @@ fn a_private_room_exists_for_its_members_alone() {
 #[test]
 fn the_command_line_refuses_what_would_open_a_private_room() {
     let cluster = Cluster::start(1);
+    cluster.leader();
     create(&cluster, &["hr", "--default"]);
     let refused = |words: &[&str], why: &str| {
         let said = cluster.fails(5, &[&["rooms"], words].concat());

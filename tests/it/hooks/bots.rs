@@ -73,7 +73,7 @@ fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
 
 #[test]
 fn running_scripts_write_to_the_present_owner_of_a_name() {
-    let (cluster, _, bot) = start(1);
+    let (cluster, alice, bot) = start(1);
     ["oncall", "next"].iter().for_each(|name| cluster.person(name).register());
     let run = |options: &[&str]| {
         Guard(bot.chat(options).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap())
@@ -102,8 +102,8 @@ fn running_scripts_write_to_the_present_owner_of_a_name() {
         })
     };
     assert_eq!(send("first"), "#ops #ops oncall oncall oncall");
-    let reading = bot.tail();
-    cluster.person("oncall").known().send("helper", &["before"]);
+    let reading = alice.tail();
+    cluster.person("oncall").known().send("alice", &["before"]);
     let from = |text: &str| {
         wait_until(SOON, text, || reading.said().into_iter().find(|said| said.text == text)).from
     };
@@ -116,7 +116,7 @@ fn running_scripts_write_to_the_present_owner_of_a_name() {
         .person("former")
         .known()
         .with_password("the password of oncall")
-        .send("helper", &["after"]);
+        .send("alice", &["after"]);
     assert_eq!(from("after"), "former", "an open client learns the new name");
     cluster.done(&["rooms", "create", "ops"]);
     assert_eq!(send("third"), "#ops #ops oncall oncall oncall");
