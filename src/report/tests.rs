@@ -220,6 +220,7 @@ fn turned_down(ago_ms: u64) -> Vec<NodeReport> {
 #[test]
 fn turned_down_messages_and_old_data_are_named_in_a_healthy_cluster() {
     let mut rows = turned_down(3_600_000);
+    rows[2] = change(rows[2].clone(), |s| s.format = 6);
     rows[2].details.old_data = vec!["/data/3.damaged-1".to_owned()];
     let text = table(&rows, &judge(&rows));
     for part in ["all is well", "turned down there: 2", "aside on n3: /data/3.damaged-1;"] {

@@ -146,6 +146,17 @@ fn a_mention_stands_out_without_colour_too() {
 }
 
 #[test]
+fn a_user_from_after_a_restore_mentions_by_name_and_one_of_another_cluster_does_not() {
+    let mut b = in_ops(&[BOB, ALICE], 0);
+    for (seq, sender_name, mentions) in [(1, "zoe@east", 0), (2, "zoe", 1)] {
+        let sender = UserId { cluster: ClusterId([9; 16]), number: seq };
+        let run = run(OPS, BOB, seq, &["@alice look"]);
+        b.tell(ClientEvent::Messages(Run { sender, sender_name: sender_name.into(), ..run }));
+        assert_eq!(chat(&b, "#ops").mentions, mentions, "{sender_name}");
+    }
+}
+
+#[test]
 fn the_server_counts_at_login_and_the_screen_from_then_on() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
