@@ -313,6 +313,7 @@ impl Driver {
                 Ok(message) => self.session.on_msg(now, message),
                 Err(why) => return self.lost(why.to_string()),
             }
+            self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
             left -= 1;
             let buffered = match self.link.conn() {
                 Some(conn) if left > 0 && self.session.is_up() => conn.reader.buffered(),
@@ -334,8 +335,6 @@ impl Driver {
 
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
-        // Before the outcomes that they are about.
-        self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
         while let Some(output) = self.session.pop() {
             match output {
                 Output::Send(message) => self.send_frame(&message),
