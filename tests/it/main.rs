@@ -68,6 +68,7 @@ mod mongo_mixed;
 mod mongo_servers;
 mod namespaces;
 mod offline;
+mod old_logs;
 mod operators;
 mod overload;
 mod placement;
