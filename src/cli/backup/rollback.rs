@@ -56,16 +56,15 @@ pub(in crate::cli) fn regained(old: &State, restored: &State) -> Vec<String> {
     if restored.meta().registration < old.meta().registration {
         lines.push("registration is less restricted again".to_owned());
     }
+    let was_distrusted = |id| old.link(id).is_some_and(|later| later.trust == Trust::Distrusted);
     for row in restored.rows() {
         match row {
             Write::User(user) if restored.is_local(user.id) => lines.extend(of_user(old, &user)),
             Write::Device(device) => lines.extend(of_device(old, restored, &device)),
             Write::Room(room) => lines.extend(of_room(old, &room)),
             Write::RoomMember(member) => lines.extend(of_member(old, restored, &member)),
-            Write::Link(link) if link.is_open() => {
-                if old.link(link.cluster).is_some_and(|later| later.trust == Trust::Distrusted) {
-                    lines.push(format!("the cluster {} is trusted again", link.alias));
-                }
+            Write::Link(link) if link.is_open() && was_distrusted(link.cluster) => {
+                lines.push(format!("the cluster {} is trusted again", link.alias));
             }
             _ => {}
         }

@@ -165,7 +165,8 @@ fn any_disks_but_one_of_the_copies_can_be_lost_after_stops_snapshots_and_removal
                 4 | 5 if can_commit => cluster.write(),
                 6 if can_commit && size < 7 => cluster.add(10 + step),
                 7 if can_commit && size > 5 && id > u64::from(copies) && id != cluster.leader => {
-                    if cluster.shortfall(id).is_none() {
+                    let is_allowed = cluster.shortfall(id).is_none();
+                    if is_allowed {
                         cluster.remove(id);
                     }
                 }
