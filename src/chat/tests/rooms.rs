@@ -112,7 +112,8 @@ impl World {
             }
             let then = before.room(id).unwrap();
             let role = then.role(run.sender);
-            assert!(role.is_present() && !then.row.archived, "{role:?} wrote");
+            let is_open = !then.row.archived || body.kind == KIND_DELETION;
+            assert!(role.is_present() && is_open, "{role:?} wrote");
             let is_moderator = role >= RoomRole::Moderator;
             let may_write = is_moderator || !then.row.moderated || body.kind == KIND_DELETION;
             assert!(may_write, "{role:?} wrote");

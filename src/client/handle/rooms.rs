@@ -34,7 +34,11 @@ impl QuestionSender {
         let role = room.room.map_or(RoomRole::None, |room| room.role);
         if !role.is_present() && except != Some(Target::Conversation(room.id)) {
             let (user, role) = (UserId::default(), RoomRole::Member);
-            self.change_room(room.id, RoomAction::SetRole { user, role }).await?;
+            match self.change_room(room.id, RoomAction::SetRole { user, role }).await {
+                // Another client of this user has just joined the empty room, and owns it.
+                Ok(()) | Err(ClientError::Refused(Refusal::NotAllowed)) => {}
+                Err(error) => return Err(error),
+            }
         }
         Ok(room.id)
     }
