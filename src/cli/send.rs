@@ -33,9 +33,9 @@ const LOOKUP_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Sends standard input to the user or room named by `--send`. Joins the room if necessary.
 ///
-/// Exits with 5 if a message is refused, with 64 if there is no such user or room, with 65 if lines
-/// were changed or split (after all are committed), and with 75 if a signal or `--within` stops it
-/// before everything is committed.
+/// Exits with 5 if a message is refused, with 64 if there is no such user or room or if an edit or
+/// a reaction has no text, with 65 if lines were changed or split (after all are committed), and with
+/// 75 if a signal or `--within` stops it before everything is committed.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     // An edit or a reaction uses all of the input as one text.
     let args = &ChatArgs { whole: args.whole || is_change(args), ..args.clone() };
@@ -243,9 +243,11 @@ impl Sending {
         self.while_listening(earlier_first(&client, &to, target)).await?;
         let mut lines = Lines::new(input, self.args.whole);
         self.reading = true;
+        let mut is_blank = true;
         loop {
             let Batch { pieces, lines, last } = self.while_listening(lines.next()).await??;
             let bodies = bodies(&self.args, &pieces)?;
+            is_blank &= bodies.is_empty();
             if let Some(piece) = pieces.first().filter(|_| looked_up.elapsed() >= LOOKUP_INTERVAL) {
                 match self.while_listening(client.present_owner(&to, target)).await? {
                     Ok(owner) => (target, looked_up) = (owner, Instant::now()),
@@ -266,6 +268,11 @@ impl Sending {
             if last {
                 break;
             }
+        }
+        if is_blank && is_change(&self.args) {
+            let text = "the input is empty, so nothing was changed: --edit and --react read their \
+                        text from standard input, and --delete removes a message";
+            return Err(Failure::usage(text));
         }
         while self.settled < self.last {
             let event = self.talk.next().await?;

@@ -130,6 +130,10 @@ fn lines_say_what_became_of_a_message() {
     assert_eq!((&reaction["reacts"], &reaction["text"]), (&json!(helo), &json!("🚀")));
     let unknown = ends(&alice.run(&["--send", "bob", "--react", helo], &[":nonsense:"]), 64);
     assert!(unknown.contains("no emoji is called"), "{unknown}");
+    for option in ["--edit", "--react"] {
+        let said = ends(&alice.run(&["--send", "bob", option, wrong], &[" "]), 64);
+        assert!(said.contains("the input is empty"), "{said}");
+    }
     let deletion = change(&alice, "bob", &["--delete", wrong], &[]);
     assert_eq!((&deletion["deletes"], &deletion["text"]), (&json!(wrong), &json!(null)));
     let reply = change(&alice, "bob", &["--reply-to", helo], &["are you there?"]);
