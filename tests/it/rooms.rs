@@ -438,6 +438,26 @@ fn the_command_line_refuses_what_would_open_a_private_room() {
     cluster.done(&["rooms", "create", "hr", "--private"]);
 }
 
+#[test]
+fn a_command_that_changes_nothing_in_a_room_says_so() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    cluster.person("alice").register();
+    create(&cluster, &["ops"]);
+    for line in [
+        "rooms set ops --topic disks --moderated on",
+        "rooms role ops alice banned",
+        "rooms role ops alice none",
+        "rooms archive ops",
+        "rooms unarchive ops",
+    ] {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let (first, again) = (cluster.done(&words), cluster.done(&words));
+        assert!(!first.contains("nothing was changed"), "{line}: {first}");
+        assert!(again.contains("nothing was changed"), "{line}: {again}");
+    }
+}
+
 /// A client of version 0.1.0 would not understand a room. It receives nothing from rooms, and works
 /// as before.
 #[test]

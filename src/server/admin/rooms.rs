@@ -2,7 +2,7 @@
 //! everything in every room.
 
 use super::caller::Operator;
-use super::propose::{commit, current_node};
+use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, answer, document};
 use super::state::AdminState;
 use crate::chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
@@ -251,12 +251,17 @@ async fn set_all(ctx: &ServerContext, wanted: &SetRequest) -> Result<String, Adm
     for setting in settings {
         set(ctx, id, setting).await?;
     }
+    let version = ctx.setup.state.read(|r| r.state.room(id).map(|room| room.row.version));
+    let is_unchanged = version == Some(before.0.version);
     let done = match (wanted.archived, new_name) {
         (Some(true), _) => format!("{name} is archived: it can only be read"),
+        (Some(false), _) if is_unchanged => format!("{name} is not archived"),
         (Some(false), _) => format!("{name} is no longer archived"),
+        (None, _) if is_unchanged => format!("{name} has these settings"),
         (None, Some(new)) => format!("{name} is now {new}"),
         (None, None) => format!("{name} is changed"),
     };
+    let done = noting_no_change(done, is_unchanged);
     let effects = ctx.setup.state.read(|r| r.state.room(id).map(|now| side_effects(&before, now)));
     Ok([vec![done.as_str()], effects.unwrap_or_default()].concat().join("; "))
 }
@@ -312,6 +317,7 @@ async fn set_role(
     let action = RoomAction::SetRole { user, role };
     let change = ChangeId(rand::random());
     let order = ChangeRoom { by: Requester::Operator, change, room: id, action };
+    let is_unchanged = ctx.setup.state.read(|r| r.state.shows(&order));
     let outcome = |chat: &Chat| chat.shows(&order).then_some(Ok(()));
     commit(ctx, &[Command::ChangeRoom(order.clone())], outcome).await?;
     // The first member of a room becomes its owner.
@@ -319,14 +325,15 @@ async fn set_role(
         let now = r.state.room(id).map_or(RoomRole::None, |room| room.role(user));
         (r.state.name_of(user), now)
     });
-    Ok(match now {
+    let done = match now {
         RoomRole::Owner | RoomRole::Moderator | RoomRole::Member => {
             format!("{user} is {} of {name}", role_word(now))
         }
         RoomRole::Invited => format!("{user} is invited to {name}"),
         RoomRole::None => format!("{user} is not in {name}"),
         RoomRole::Banned => format!("{user} is banned from {name}"),
-    })
+    };
+    Ok(noting_no_change(done, is_unchanged))
 }
 
 /// Checks what apply would refuse.
