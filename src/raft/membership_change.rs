@@ -24,18 +24,23 @@ pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
 }
 
 /// The answer after a change of address.
-pub(super) fn address_text(member: &Member) -> String {
-    format!("server {} is now at {}", member.node_id, place(&member.host, member.peer))
+pub(super) fn address_text(member: &Member, is_unchanged: bool) -> String {
+    let (node_id, address) = (member.node_id, place(&member.host, member.peer));
+    if is_unchanged {
+        format!("server {node_id} is at {address}, as before: nothing was changed")
+    } else {
+        format!("server {node_id} is now at {address}")
+    }
 }
 
-/// Changes the address of all members with one node ID.
+/// Changes the address of all members with one node ID; `text` is the answer on success.
 pub(super) async fn set_address(
     raft: &Raft,
-    member: &Member,
     nodes: BTreeMap<u64, Member>,
+    text: String,
 ) -> OrderAnswer {
     let change = raft.change_membership(ChangeMembers::SetNodes(nodes), true);
-    committed(change, address_text(member)).await
+    committed(change, text).await
 }
 
 /// Makes a learner a voter; `text` is the answer on success.

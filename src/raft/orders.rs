@@ -130,8 +130,12 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
         },
         Order::Address(member) => match view.may_move(&member) {
             Err(why) => OrderAnswer::Refused(why),
-            Ok(_) if ordered.dry_run => dry(membership_change::address_text(&member)),
-            Ok(nodes) => membership_change::set_address(raft, &member, nodes).await,
+            Ok(_) if ordered.dry_run => dry(membership_change::address_text(&member, false)),
+            Ok(nodes) => {
+                let is_same = nodes.iter().all(|(id, node)| view.members.get(id) == Some(node));
+                let text = membership_change::address_text(&member, is_same);
+                membership_change::set_address(raft, nodes, text).await
+            }
         },
         Order::Promote(node_id) => match view.may_promote(node_id) {
             Err(why) => OrderAnswer::Refused(why),

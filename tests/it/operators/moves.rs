@@ -82,6 +82,8 @@ fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
     assert!(said.contains("there is no server 9"), "{said}");
     let said = cluster.done(&["member", "address", "3", &host.to_string()]);
     assert!(said.contains(&format!("server 3 is now at {host}:")), "{said}");
+    let said = cluster.done(&["member", "address", "3", &host.to_string()]);
+    assert!(said.contains("nothing was changed"), "{said}");
     assert!(cluster.done(&["member", "list"]).contains(&host.to_string()));
     // The new address is in the log now, so that servers with the old files find it after a
     // restart.
