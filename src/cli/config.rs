@@ -8,7 +8,7 @@ use super::{service, start};
 use crate::chat::text::{printable, printable_json};
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
-use std::io::Write;
+use std::io::{IsTerminal, Write};
 
 #[derive(Clone, Debug, Args)]
 pub struct ConfigArgs {
@@ -64,7 +64,7 @@ pub(super) fn run(command: &ConfigCommand) -> Outcome {
             writeln!(out, "{}", printable_json(&format!("{:#}", document(&effective))))?
         }
         ConfigCommand::Show { origin, .. } => {
-            for line in table(&effective.rows(), *origin) {
+            for line in table(&effective.rows(), *origin, std::io::stdout().is_terminal()) {
                 writeln!(out, "{}", printable(&line))?;
             }
         }
@@ -78,10 +78,11 @@ pub(super) fn load(settings: &SettingArgs) -> Result<Effective, Failure> {
     Effective::load(&settings.sources()).map_err(Failure::from)
 }
 
-fn table(rows: &[Row], origin: bool) -> Vec<String> {
+/// Durations are spelled out only `for_people`, because scripts rely on the columns.
+fn table(rows: &[Row], origin: bool, for_people: bool) -> Vec<String> {
     let value = |row: &Row| match &row.words {
-        Some(words) => format!("{} ({words})", row.shown),
-        None => row.shown.clone(),
+        Some(words) if for_people => format!("{} ({words})", row.shown),
+        _ => row.shown.clone(),
     };
     let keys = rows.iter().map(|row| row.key.len()).max().unwrap_or(0);
     let values = rows.iter().map(|row| value(row).chars().count()).max().unwrap_or(0);

@@ -21,6 +21,11 @@ pub(super) fn declared(content_type: &str) -> Option<&'static Encoding> {
     spellings.iter().find_map(|label| Encoding::for_label_no_replacement(label.as_bytes()))
 }
 
+/// UTF-8, if the bytes are text in it. An unknown label, such as `binary`, must not cost an alert.
+pub(super) fn evident(bytes: &[u8]) -> Option<&'static Encoding> {
+    std::str::from_utf8(bytes).is_ok_and(|text| !text.contains('\0')).then_some(UTF_8)
+}
+
 /// A byte order mark overrides `charset`. Invalid bytes are read as Windows-1252, which is often
 /// right, and keeps different bytes different.
 pub(super) fn decode(bytes: &[u8], charset: &'static Encoding) -> String {

@@ -68,7 +68,9 @@ pub(crate) enum Unreadable {
 /// Reads a request. A body in an unknown format is shown as it is, because refusing it would lose
 /// the alert.
 pub(crate) fn read(request: &Request) -> Result<Post, Unreadable> {
-    let charset = charset::declared(&request.content_type).ok_or(Unreadable::UnknownCharset)?;
+    let charset = charset::declared(&request.content_type)
+        .or_else(|| charset::evident(&request.body))
+        .ok_or(Unreadable::UnknownCharset)?;
     let body = charset::decode(&request.body, charset);
     // The content type does not decide: `curl -d` declares every body a form without encoding it.
     let json = Parser::new().object(body.strip_prefix("payload=").unwrap_or(&body));

@@ -222,12 +222,14 @@ fn declared_charsets_are_decoded_or_refused() {
         ("windows-1251", b"text=%F1%E5%F2%FC", "сеть"),
         ("shift_jis", b"\x83\x5c", "ソ"),
         ("utf-16be", b"\0u\0p", "up"),
+        ("binary", "é".as_bytes(), "é"),
         ("us-ascii", "é".as_bytes(), "é"),
         ("utf-8", b"\xe2\x82x\xc3\xa9\xe4", "â‚xéä"),
     ] {
         assert_eq!(declared(charset, body), Ok(text.to_owned()));
     }
-    assert_eq!(declared("utf-7", b"+BDQ-"), Err(Unreadable::UnknownCharset));
+    assert_eq!(declared("ibm037", b"\xa4\x97"), Err(Unreadable::UnknownCharset));
+    assert_eq!(declared("utf-32le", b"u\0\0\0"), Err(Unreadable::UnknownCharset));
 }
 
 #[test]

@@ -75,7 +75,11 @@ fn is_compressed(headers: &HeaderMap) -> bool {
     codings.any(|coding| {
         let coding = coding.trim_ascii().to_ascii_lowercase();
         let is_charset = encoding_rs::Encoding::for_label(&coding).is_some();
-        !(is_charset || matches!(&coding[..], b"" | b"identity" | b"none"))
+        let is_plain = matches!(
+            &coding[..],
+            b"" | b"identity" | b"none" | b"binary" | b"7bit" | b"8bit" | b"chunked"
+        );
+        !(is_charset || is_plain)
     })
 }
 

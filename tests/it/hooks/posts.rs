@@ -107,7 +107,7 @@ fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
         (format!("POST {path}?window=soon"), "", "text", 400),
         (format!("POST {path}"), "Content-Encoding: gzip\r\n", "text", 415),
         (format!("POST {path}"), "Content-Encoding: identity, X-GZIP\r\n", "text", 415),
-        (format!("POST {path}"), "Content-Type: text/plain; charset=utf-7\r\n", "text", 415),
+        (format!("POST {path}"), "Content-Type: text/plain; charset=utf-32\r\n", "t\0\0\0", 415),
         (format!("POST {path}x"), "Expect: 100-continue\r\n", "", 404),
     ] {
         assert_eq!(request(to, &line, headers, body).unwrap().0, status, "{line}");
