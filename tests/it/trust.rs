@@ -1,7 +1,7 @@
 //! TLS between servers and with clients: unknown, changed and renewed keys.
 
 use crate::harness::{Cluster, ends, texts, wait_until};
-use crate::operators::get;
+use crate::operators::{get, probes::alerts_know};
 use rustchat::tls;
 use serde_json::json;
 use std::path::Path;
@@ -135,6 +135,7 @@ fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
     let (_, metrics) = get(cluster.admin(1), "/metrics").unwrap();
     let metric = format!("\nrustchat_tls_cert_expiry_timestamp_seconds {until_s}\n");
     assert!(metrics.contains(&metric), "{metrics}");
+    alerts_know(&metrics, |name| name.contains("_expiry_") || name.contains("_clock_"));
     wait_until(SOON, "it is logged", || cluster.log(1).find("(tls_cert) expires on"));
     issue(45);
     wait_until(SOON, "the renewal counts", || (!is_announced()).then_some(()));

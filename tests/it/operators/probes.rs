@@ -107,8 +107,8 @@ fn numbers(cluster: &Cluster, leader: u32) {
     assert_eq!(sum, 2.0, "alice has sent two messages");
     // `tests/all` checks this file with promtool.
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/metrics.txt"), &text).unwrap();
-    // Metrics about links exist only once there are links.
-    alerts_know(&text, |name| !name.starts_with("rustchat_link_"));
+    // Metrics about links and `tls_cert` exist only with these, and are checked where they do.
+    alerts_know(&text, |name| !name.starts_with("rustchat_link_") && !name.contains("_tls_cert_"));
     for line in text.lines().filter(|line| line.starts_with("# TYPE rustchat")) {
         let name = line.split(' ').nth(2).unwrap();
         let help = text.lines().any(|l| l.starts_with(&format!("# HELP {name} ")));
