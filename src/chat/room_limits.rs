@@ -1,5 +1,5 @@
-//! What keeps a room from being created or changed: names, contradicting settings, and limits. The
-//! limits that all users share have a smaller one for each user, so that nobody can use them up.
+//! Checks a new or changed room for its name, for contradicting settings, and against the limits.
+//! Each limit that all users share has a smaller one per user, so that nobody can use it up.
 
 use super::command::RoomSetting;
 use super::ids::{ConversationId, UserId};

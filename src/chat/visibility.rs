@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// hidden.
 pub(crate) const LONGEST_CHAIN: usize = 4;
 
-/// What is known about the subject of an edit or a reaction. The least is hidden from most readers.
+/// The message that an edit or a reaction changes. A smaller value is visible to fewer readers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Subject {
     /// Not found in the conversation.
@@ -96,7 +96,7 @@ impl Visibility {
 }
 
 impl Listed<'_> {
-    /// What the user sees while they are a member.
+    /// The part that the user sees while they are a member.
     #[must_use]
     pub(crate) fn visibility(&self) -> Visibility {
         match self {
@@ -110,7 +110,7 @@ impl Listed<'_> {
 }
 
 impl State {
-    /// What a user may see of a conversation.
+    /// The part of a conversation that a user may see.
     pub(crate) fn visibility(
         &self,
         user: UserId,

@@ -12,7 +12,7 @@ const PASSWORD_COMMANDS: [&str; 2] = ["passwd", "reset-password"];
 /// Parses the command line.
 ///
 /// # Errors
-/// What to print instead of running a command: a mistake, the help or the version.
+/// The text to print instead of running a command: a mistake, the help or the version.
 pub fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
     let error = match Cli::try_parse_from(words) {
         Err(error) if error.use_stderr() => error,

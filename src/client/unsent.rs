@@ -39,7 +39,7 @@ pub(super) enum RoomOutcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Lookup {
     pub name: String,
-    /// Who had the name at the last lookup.
+    /// The name's owner at the last lookup.
     pub previous: Option<Target>,
     /// ID of the last message that was written before.
     upto: u64,

@@ -9,7 +9,7 @@ use crate::chat::write::RecentPost;
 /// Set in the subjects of groups of alerts, and clear in those of content without an identity.
 const ALERTS: u64 = 1;
 
-/// What a post is submitted with. Apply drops it if the last post about its subject had its key.
+/// Submitted with a post. Apply drops the post if the last one about its subject had its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub subject: u64,

@@ -10,7 +10,7 @@ use std::ops::Range;
 const PREFIX: &str = "/hooks/";
 /// Characters of a token.
 const TOKEN_LENGTH: usize = 43;
-/// What is shown in place of a secret.
+/// Shown in place of a secret.
 pub(super) const MASK: &str = "[secret]";
 /// A piece of a token with this many letters and digits is removed. No text has one by chance, and
 /// it is longer than [`MASK`], so a message never grows.

@@ -84,7 +84,7 @@ impl LinkState {
             && matches!(self.state, LinkCondition::Down | LinkCondition::Silent)
     }
 
-    /// What the two clusters have turned down, if anything.
+    /// Describes the messages that the two clusters have turned down, if any.
     #[must_use]
     pub(crate) fn turned_down(&self) -> Option<String> {
         let (name, there, here) = (printable(self.name()), self.refused, self.view.turned_down);

@@ -271,7 +271,7 @@ fn is_open_to_clusters(room: &RoomState) -> bool {
     room.members().iter().any(|member| member.user.number == 0 && member.role == RoomRole::Invited)
 }
 
-/// What else has changed because a room became private or public.
+/// The settings that changed because a room became private or public.
 fn side_effects((before, was_open): &(Room, bool), room: &RoomState) -> Vec<&'static str> {
     let now = &room.row;
     let (is_closed, is_opened) = (now.private && !before.private, before.private && !now.private);

@@ -8,7 +8,7 @@ use super::survey::{Member, Survey};
 use crate::chat::shards::{Holder, ShardMap, Slots};
 use crate::raft::node_id_of;
 
-/// What a server gives up when it is stopped or removed, or when a snapshot replaces its log.
+/// The copies that go when a server is stopped or removed, or a snapshot replaces its log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Departure {
     pub node_id: u32,

@@ -24,7 +24,7 @@ pub(crate) enum CatchUp {
     WaitFor(u32),
 }
 
-/// What a snapshot lacks.
+/// The messages that a snapshot lacks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Gaps {
     /// The receiver's slots of which no server has all the messages that it lacks.

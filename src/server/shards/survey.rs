@@ -94,7 +94,7 @@ impl Survey {
         }
     }
 
-    /// What this server can tell the others about the members.
+    /// This server's view of the members, for the other servers.
     pub(super) fn sightings(&self) -> Vec<Sighting> {
         let sighting = |(&raft_id, member): (&u64, &Member)| {
             Some(Sighting { raft_id, applied: member.applied?, answers: member.answer.is_some() })

@@ -16,7 +16,7 @@ pub(crate) struct Progress {
     pub copies: u32,
 }
 
-/// What a server knows of a member, so that no server's own connections decide alone.
+/// One server's view of a member, shared so that no server decides by its own connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Sighting {
     pub raft_id: u64,
