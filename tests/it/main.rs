@@ -53,6 +53,7 @@ mod links;
 mod links_hostile;
 mod links_trust;
 mod log_damage;
+mod log_targets;
 mod login_limits;
 mod logs;
 mod mesh;

@@ -22,7 +22,7 @@ pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 #[cfg(feature = "mongodb")]
 pub use database::Documents;
 pub use forward::Forward;
-pub use node::{PROGRAM, copy, program};
+pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 pub use proxy::Path;
 pub use pty::Terminal;
