@@ -1,5 +1,4 @@
-//! Compiles `proto/` without a system `protoc`. Also writes the descriptor set for programs in
-//! other languages to `OUT_DIR` (see `rustchat proto`).
+//! Writes the descriptors of `proto/`, which `rustchat proto` gives to programs in other languages.
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo::rerun-if-changed=proto");
@@ -7,6 +6,5 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(files, ["proto"])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("rustchat.fds"), prost::Message::encode_to_vec(&descriptors))?;
-    prost_build::Config::new().bytes(["."]).compile_fds(descriptors)?;
     Ok(())
 }

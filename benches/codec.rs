@@ -36,7 +36,8 @@ fn group<'a>(
     elements: usize,
     frames: &[u8],
 ) -> BenchmarkGroup<'a, WallTime> {
-    let (elements, bytes) = (elements as u64, frames.len() as u64);
+    let elements = elements as u64;
+    let bytes = frames.len() as u64;
     let mut group = criterion.benchmark_group(name);
     group.throughput(Throughput::ElementsAndBytes { elements, bytes });
     group

@@ -47,7 +47,8 @@ pub(crate) struct Step {
 impl Workload {
     /// A cluster in which all users are registered, and the entry that registered them.
     pub(crate) fn founded(senders: usize) -> (Self, Step) {
-        let (state, checkpoint) = (State::default(), Checkpoint::default());
+        let state = State::default();
+        let checkpoint = Checkpoint::default();
         let mut workload = Self { senders, state, checkpoint, number: 0 };
         let mut commands = vec![Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() }];
         commands.extend((0..2 * senders).map(registers));
@@ -90,7 +91,8 @@ impl Workload {
     /// Applies an entry with these commands.
     fn step(&mut self, commands: Vec<Command>) -> Step {
         let index = self.checkpoint.applied.map_or(1, |id| id.index + 1);
-        let (id, at_ms) = (LogId { term: 1, index }, BEGIN_MS + index);
+        let id = LogId { term: 1, index };
+        let at_ms = BEGIN_MS + index;
         let applied = self.state.apply(at_ms, &commands);
         let rows: Vec<Row> = applied.writes.iter().flat_map(|w| stored::rows(index, w)).collect();
         self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);

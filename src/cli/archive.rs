@@ -1,10 +1,10 @@
 //! Small `.tar.gz` archives, held in memory, and files that are never overwritten.
 
 use super::outcome::{Failure, Kind};
-use crate::clock::now_ms;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
 use std::fs::{File, Permissions};
 use std::io::{self, Read, Write};

@@ -21,11 +21,11 @@ use super::selftest::SelftestArgs;
 use super::setting_args::{AFTER_HELP, SettingArgs};
 use super::setup::SetupArgs;
 use super::support_bundle::SupportBundleArgs;
-use crate::chat::ids::MessageId;
-use crate::tls::Fingerprint;
-use crate::units::duration;
 use clap::builder::FalseyValueParser;
 use clap::{ArgGroup, Args, Parser, Subcommand};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::units::duration;
+use rustchat_net::tls::Fingerprint;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -6,12 +6,12 @@ use super::chat_options::chat_options;
 use super::connect::{ask_about, ask_which, client_config, own_settings, state_dir, user_name};
 use super::first_login;
 use super::outcome::{End, Failure, Kind, Outcome};
-use crate::chat::refusal::Refusal;
-use crate::chat::text::printable;
-use crate::client::device::Device;
-use crate::client::{ClientConfig, ClientError};
 use crate::telemetry;
-use crate::ui::chat::{self, ChatOptions, Ended};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::printable;
+use rustchat_client::device::Device;
+use rustchat_client::{ClientConfig, ClientError};
+use rustchat_tui::chat::{self, ChatOptions, Ended};
 use std::io::{self, IsTerminal, Write};
 
 /// Runs the chat until the user quits.

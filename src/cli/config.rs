@@ -5,8 +5,8 @@ use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use super::setting_args::{AFTER_HELP, SettingArgs};
 use super::{service, start};
-use crate::chat::text::{printable, printable_json};
 use clap::{Args, Subcommand};
+use rustchat_chat::text::{printable, printable_json};
 use serde_json::{Map, Value, json};
 use std::io::{IsTerminal, Write};
 
@@ -57,7 +57,8 @@ pub(super) fn run(command: &ConfigCommand) -> Outcome {
     let mut out = output();
     match command {
         ConfigCommand::Check { .. } => {
-            let (node_id, cluster) = (effective.own.node_id, &effective.nodes.cluster);
+            let node_id = effective.own.node_id;
+            let cluster = &effective.nodes.cluster;
             writeln!(out, "nothing is wrong: server {node_id} of cluster {cluster:?}")?;
         }
         ConfigCommand::Show { json: true, .. } => {

@@ -5,17 +5,18 @@ use super::args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 use super::installed::{Machine, named_file};
 use super::outcome::{Failure, Kind};
 use super::{chat, first_login};
-use crate::chat::ids::ClusterId;
-use crate::chat::name::UserName;
-use crate::chat::text::printable;
-use crate::client::device::Device;
-use crate::client::names::{self, NoAddress};
-use crate::client::security::{Pins, Security};
-use crate::client::{Account, ClientConfig, ClientError, Finding, stand_in, status};
 use crate::config::chat_settings::ChatSettings;
 use crate::config::{self, ConfigError};
-use crate::tls::{self, Fingerprint, KeysError};
-use crate::wire::message::place;
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::name::UserName;
+use rustchat_chat::text::printable;
+use rustchat_client::device::Device;
+use rustchat_client::security::Pins;
+use rustchat_client::{Account, ClientConfig, ClientError, Finding, stand_in, status};
+use rustchat_net::dns::{self as names, NoAddress};
+use rustchat_net::security::Security;
+use rustchat_net::tls::{self, Fingerprint, KeysError};
+use rustchat_wire::message::place;
 use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -27,7 +28,7 @@ const DNS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Builds the client's configuration, with a password only if a file provides one. A device with a
 /// token needs none, so [`ask_password`] asks for it later, when the client returns
-/// [`crate::client::ClientError::PasswordNeeded`].
+/// [`rustchat_client::ClientError::PasswordNeeded`].
 pub(super) fn client_config(args: &ConnectArgs) -> Result<ClientConfig, Failure> {
     let settings = own_settings(args)?;
     settings.warnings.iter().for_each(|warning| chat::print_line(&warning.to_string()));
@@ -72,7 +73,8 @@ pub(super) fn user_name(
 
 /// Whether the settings belong to the user who logs in. Somebody else's password must not be tried.
 fn is_own(args: &ConnectArgs, settings: &ChatSettings) -> bool {
-    let (named, own) = (args.user.as_ref(), settings.text("user"));
+    let named = args.user.as_ref();
+    let own = settings.text("user");
     named.is_none_or(|named| own.is_none_or(|own| own == *named))
 }
 
@@ -109,7 +111,8 @@ fn finding(
     for server in &args.server {
         check_server(server).map_err(|why| Failure::usage(format!("--server {why}")))?;
     }
-    let (mut servers, mut cluster) = (args.server.clone(), args.cluster.clone());
+    let mut servers = args.server.clone();
+    let mut cluster = args.cluster.clone();
     if servers.is_empty() && cluster.is_none() {
         let checked = |server: &str| check_server(server).map(|()| server.to_owned());
         let all = |text: &str| -> Result<Vec<String>, String> {

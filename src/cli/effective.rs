@@ -4,8 +4,9 @@
 use super::installed::given_or_here;
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
-use crate::server::ShardSettings;
-use crate::{tls, units};
+use rustchat_chat::units;
+use rustchat_net::tls;
+use rustchat_server::ShardSettings;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 
@@ -74,7 +75,9 @@ impl Effective {
         let settings = &self.settings;
         let mut rows = Vec::new();
         let mut row = |key: &str, shown: String, origin: &Origin| {
-            let (key, whole, origin) = (key.to_owned(), shown.clone(), origin.clone());
+            let key = key.to_owned();
+            let whole = shown.clone();
+            let origin = origin.clone();
             rows.push(Row { key, shown, whole, words: None, origin });
         };
         let path = |given: Option<&Given<PathBuf>>| {
@@ -149,7 +152,8 @@ impl Effective {
     /// The certificate for IRC and webhooks, not yet loaded.
     #[must_use]
     pub(super) fn public_certificate(&self) -> Option<tls::PublicCertificate> {
-        let (chain, key) = (self.settings.tls_cert.clone()?, self.settings.tls_key.clone()?);
+        let chain = self.settings.tls_cert.clone()?;
+        let key = self.settings.tls_key.clone()?;
         Some(tls::PublicCertificate::new(chain.value, key.value))
     }
 

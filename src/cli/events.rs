@@ -9,18 +9,18 @@ use super::operate::audit::AuditReader;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::reader_left;
 use super::signals::Signals;
-use crate::chat::text::{printable, printable_json};
-use crate::client::security::Security;
-use crate::client::survey::{ask, ask_all, read_back};
-use crate::clock::now_ms;
 use crate::config::SINGLE_CLIENT_PORT;
-use crate::report::audit::Record;
-use crate::report::event_text::{self, Group};
-use crate::report::timeline::{Timeline, TimelineEntry};
-use crate::report::{NodeReport, document};
-use crate::wire::code::EventKind;
-use crate::wire::statement::Event;
 use futures::future::join_all;
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_net::security::Security;
+use rustchat_net::survey::{ask, ask_all, read_back};
+use rustchat_os::clock::now_ms;
+use rustchat_report::audit::Record;
+use rustchat_report::event_text::{self, Group};
+use rustchat_report::timeline::{Timeline, TimelineEntry};
+use rustchat_report::{NodeReport, document};
+use rustchat_wire::code::EventKind;
+use rustchat_wire::status::Event;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -284,7 +284,8 @@ fn line(entry: &TimelineEntry<'_>) -> String {
     let line = event_text::event(entry.event, entry.at_ms);
     let term = if line.term > 0 { format!("t{}", line.term) } else { "-".to_owned() };
     let at = document::time(entry.at_ms).unwrap_or_default();
-    let (day, clock) = (at.get(..10).unwrap_or_default(), event_text::clock(entry.at_ms));
+    let day = at.get(..10).unwrap_or_default();
+    let clock = event_text::clock(entry.at_ms);
     let text = format!("{day}T{clock}Z  {term:<5} n{:<3} {}", line.node_id, line.text);
     printable(text.trim_end()).into_owned()
 }

@@ -1,17 +1,17 @@
 //! `rustchat export CONVERSATION`: writes a conversation as a timeline for a post-mortem.
 
 use super::args::ConnectArgs;
+use super::chat_session::{self, ScriptClient};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
-use super::talk::{self, ScriptClient};
-use crate::chat::text::printable;
-use crate::client::export::{ExportError, ExportRequest, export, export_to};
-use crate::client::{Client, StartOptions, point_in_time};
-use crate::clock::now_ms;
-use crate::report::transcript::Format;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
+use rustchat_chat::text::printable;
+use rustchat_client::export::{ExportError, ExportRequest, export, export_to};
+use rustchat_client::{Client, StartOptions, point_in_time};
+use rustchat_os::clock::now_ms;
+use rustchat_report::transcript::Format;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::pin::pin;
@@ -52,7 +52,7 @@ pub enum FormatName {
 
 /// Exits with 1 if events may be missing, because a server does not answer.
 pub(super) async fn run(args: &ExportArgs) -> Outcome {
-    let place = talk::full_name("the conversation", &args.conversation)?;
+    let place = chat_session::full_name("the conversation", &args.conversation)?;
     let from_ms = time("--since", args.since.as_deref())?.unwrap_or(0);
     let to_ms = time("--until", args.until.as_deref())?.unwrap_or(u64::MAX);
     if from_ms >= to_ms {

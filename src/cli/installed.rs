@@ -8,7 +8,7 @@ use super::setting_args::SettingArgs;
 use crate::config::founded::{self, Founded, absolute};
 use crate::config::settings::{DEFAULT_FILE, Given, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
-use crate::wire::message::place;
+use rustchat_wire::message::place;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 

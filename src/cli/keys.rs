@@ -5,12 +5,12 @@ use super::effective::keys_of_data;
 use super::installed::{Machine, named_file};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
-use crate::chat::ids::ClusterId;
-use crate::chat::text::printable;
-use crate::client::security::Pins;
 use crate::config;
-use crate::tls::{self, Identity, KeysError, NodeKeys, Validity};
 use clap::{Args, Subcommand};
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::text::printable;
+use rustchat_client::security::Pins;
+use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
@@ -111,7 +111,8 @@ fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
     let dir = if is_new && place.keys.is_none() { PathBuf::from("keys") } else { place.dir()? };
     let now = SystemTime::now();
     let new = authority(&dir, &cluster, now)?;
-    let (mut made, mut lines) = (0, Vec::new());
+    let mut made = 0;
+    let mut lines = Vec::new();
     for node in nodes.iter().flat_map(|nodes| &nodes.nodes) {
         let (file, is_new) = match tls::make_node(&dir, node.node_id, false, now) {
             Ok(file) => (file, true),
@@ -120,7 +121,8 @@ fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
         };
         made += usize::from(is_new);
         let state = if is_new { "" } else { ", was there already" };
-        let (file, node_id) = (file.display(), node.node_id);
+        let file = file.display();
+        let node_id = node.node_id;
         lines.push(format!("{file}: for server {node_id} ({}){state}", node.host));
     }
     if !new && made == 0 {
@@ -179,8 +181,9 @@ fn print(lines: &[String]) -> Outcome {
 }
 
 fn node(node_id: u32, renew: bool, place: &KeyDirArgs) -> Outcome {
-    if !(1..=crate::limits::MAX_NODE_ID).contains(&node_id) {
-        let text = format!("a node ID is a number from 1 to {}", crate::limits::MAX_NODE_ID);
+    if !(1..=rustchat_chat::limits::MAX_NODE_ID).contains(&node_id) {
+        let text =
+            format!("a node ID is a number from 1 to {}", rustchat_chat::limits::MAX_NODE_ID);
         return Err(Failure::usage(text));
     }
     let dir = place.dir()?;
@@ -214,7 +217,7 @@ fn show(place: &KeyDirArgs, state: Option<&Path>) -> Outcome {
         Ok(key) => {
             found = true;
             writeln!(out, "{}: key {key}", dir.display())?;
-            for node_id in 1..=crate::limits::MAX_NODE_ID {
+            for node_id in 1..=rustchat_chat::limits::MAX_NODE_ID {
                 let file = tls::node_file(&dir, node_id);
                 if file.is_file() {
                     let state = match Identity::load(&file, node_id) {

@@ -1,8 +1,8 @@
 //! Reads text line by line from a pipe or a file: in UTF-8 or UTF-16, with any line endings, with
 //! invalid bytes, and with lines of any length.
 
-use crate::limits;
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use rustchat_chat::limits;
 use std::collections::VecDeque;
 use std::io;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
@@ -122,7 +122,8 @@ impl<R: AsyncRead + Unpin> Lines<R> {
 
     /// Removes the complete pieces from the text.
     fn take(&mut self) -> Vec<Piece> {
-        let (mut pieces, mut at) = (Vec::new(), 0);
+        let mut pieces = Vec::new();
+        let mut at = 0;
         while pieces.len() < LINES {
             let rest = self.text.get(at..).unwrap_or_default();
             if !self.within {
@@ -284,7 +285,8 @@ mod tests {
             }
             let text = format!("first\n{line}\r\nlast");
             let pieces = read(text.as_bytes(), false).await;
-            let (first, last) = (pieces.first().unwrap(), pieces.last().unwrap());
+            let first = pieces.first().unwrap();
+            let last = pieces.last().unwrap();
             assert_eq!((first.text.as_str(), last.text.as_str(), last.line), ("first", "last", 3));
             let parts = &pieces[1..pieces.len() - 1];
             let whole: String = parts.iter().map(|piece| piece.text.as_str()).collect();

@@ -1,7 +1,7 @@
 //! The results of commands. Only `main` turns them into exit codes.
 
-use crate::chat::refusal::Refusal;
-use crate::chat::text::printable;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::printable;
 use std::fmt;
 
 pub type Outcome = Result<End, Failure>;
@@ -82,9 +82,9 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-impl From<crate::client::ClientError> for Failure {
-    fn from(error: crate::client::ClientError) -> Self {
-        use crate::client::ClientError as E;
+impl From<rustchat_client::ClientError> for Failure {
+    fn from(error: rustchat_client::ClientError) -> Self {
+        use rustchat_client::ClientError as E;
         let kind = match &error {
             E::Refused(refusal) => kind_of_refusal(*refusal),
             E::PasswordNeeded => Kind::Auth,
@@ -108,9 +108,9 @@ impl From<crate::client::ClientError> for Failure {
     }
 }
 
-impl From<crate::client::SearchError> for Failure {
-    fn from(error: crate::client::SearchError) -> Self {
-        use crate::client::SearchError as E;
+impl From<rustchat_client::SearchError> for Failure {
+    fn from(error: rustchat_client::SearchError) -> Self {
+        use rustchat_client::SearchError as E;
         match error {
             E::Client(error) => error.into(),
             older @ E::Older => Self::new(Kind::Unavailable, older),
@@ -118,9 +118,9 @@ impl From<crate::client::SearchError> for Failure {
     }
 }
 
-impl From<crate::client::export::ExportError> for Failure {
-    fn from(error: crate::client::export::ExportError) -> Self {
-        use crate::client::export::ExportError as E;
+impl From<rustchat_client::export::ExportError> for Failure {
+    fn from(error: rustchat_client::export::ExportError) -> Self {
+        use rustchat_client::export::ExportError as E;
         match error {
             E::Client(error) => error.into(),
             E::Write(error) => error.into(),
@@ -151,9 +151,9 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
     }
 }
 
-impl From<crate::tls::KeysError> for Failure {
-    fn from(error: crate::tls::KeysError) -> Self {
-        use crate::tls::KeysError as E;
+impl From<rustchat_net::tls::KeysError> for Failure {
+    fn from(error: rustchat_net::tls::KeysError) -> Self {
+        use rustchat_net::tls::KeysError as E;
         let kind = match &error {
             E::Missing(_) | E::Bad { .. } => Kind::Config,
             E::Exists(_) => Kind::Usage,

@@ -2,7 +2,7 @@
 //! server can open them afterwards.
 
 use super::service::STATE_DIR;
-use crate::store::check::DataLocation;
+use rustchat_store::check::DataLocation;
 use rustix::fs::{CWD, Dir, Mode, OFlags, openat};
 use rustix::io::Errno;
 use std::fs::{self, File};
@@ -57,7 +57,8 @@ impl KeepOwner {
 impl Drop for KeepOwner {
     fn drop(&mut self) {
         if let Err(why) = self.give(CWD, &self.top) {
-            let (top, uid) = (self.top.display(), self.uid);
+            let top = self.top.display();
+            let uid = self.uid;
             let text = format!("files in {top} belong to root ({why}): chown -R {uid} {top}");
             drop(writeln!(io::stderr().lock(), "rustchat: warning: {text}"));
         }

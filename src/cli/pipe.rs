@@ -4,14 +4,14 @@
 use super::chat::print_line as warn;
 use super::lines::{Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::{send, talk};
-use crate::chat::command::Target;
-use crate::chat::ids::MessageId;
-use crate::chat::message::Body;
-use crate::client::{Client, ClientError, LocalId, Recipient, WaitingState};
-use crate::hooks::split;
-use crate::limits;
-use crate::ui::chat::emoji;
+use super::{chat_session, send};
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use rustchat_client::{Client, ClientError, LocalId, Recipient, WaitingState};
+use rustchat_gateways::hooks::split;
+use rustchat_tui::chat::emoji;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -37,7 +37,8 @@ impl Request {
     fn bodies(&self) -> Result<Vec<Body>, String> {
         let id =
             |id: &str| MessageId::parse(id).ok_or(format!("{id:?} is not the ID of a message"));
-        let (text, parts) = (&self.text, split::parts(&self.text));
+        let text = &self.text;
+        let parts = split::parts(&self.text);
         match (&self.reply_to, &self.edits, &self.deletes, &self.reacts) {
             (None, None, Some(of), None) => Ok(vec![Body::deletion(id(of)?)]),
             _ if text.trim().is_empty() => Err("it has no text".to_owned()),
@@ -85,9 +86,11 @@ pub(super) async fn send_input(client: Client, to: Option<String>, json: bool) -
     }
     let default = to.map(Recipient::Named);
     let mut changes = client.changes();
-    let (object, in_flight) = (String::new(), BTreeMap::new());
+    let object = String::new();
+    let in_flight = BTreeMap::new();
     let mut input = Input { client, default, json, object, line: 0, in_flight, failed: None };
-    let (mut lines, mut is_open) = (Lines::new(tokio::io::stdin(), false), true);
+    let mut lines = Lines::new(tokio::io::stdin(), false);
+    let mut is_open = true;
     while is_open || !input.in_flight.is_empty() {
         tokio::select! {
             batch = lines.next(), if is_open && input.in_flight.len() < MAX_PENDING => {
@@ -145,7 +148,9 @@ impl Input {
 
     fn address(&self, request: &Request) -> Result<RecipientBatch, String> {
         let to = match &request.to {
-            Some(name) => talk::full_name("to", name).map_err(|why| why.to_string())?.into(),
+            Some(name) => {
+                chat_session::full_name("to", name).map_err(|why| why.to_string())?.into()
+            }
             None => self.default.clone().ok_or("name its recipient with the key \"to\"")?,
         };
         let bodies = request.bodies()?.into_iter().map(|body| (self.line, body)).collect();
@@ -163,7 +168,7 @@ impl Input {
                     self.client.withdraw(message.id).await?;
                 }
                 WaitingState::Accepted { .. } => {}
-                WaitingState::Held | WaitingState::Sent { .. } => {
+                _ => {
                     self.in_flight.insert(message.id, line);
                 }
             }

@@ -3,13 +3,13 @@
 use super::backup::warn;
 use super::installed::Machine;
 use super::outcome::{Failure, Kind};
-use crate::chat::ids::ClusterId;
 use crate::config::StoreUrl;
 use crate::config::founded::absolute;
-use crate::store::check::DataLocation;
-use crate::store::mongo::DatabaseLocation;
-use crate::store::{NO_MONGODB, StoreError};
 use clap::Args;
+use rustchat_chat::ids::ClusterId;
+use rustchat_server::mongo::DatabaseLocation;
+use rustchat_store::check::DataLocation;
+use rustchat_store::{NO_MONGODB, StoreError};
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, Default, Args)]

@@ -62,7 +62,8 @@ impl Progress {
     /// The progress as a sentence.
     #[must_use]
     pub(super) fn text(&self) -> String {
-        let (done, taken) = (self.committed(), self.taken);
+        let done = self.committed();
+        let taken = self.taken;
         let outbox = "in the outbox; the next chat of this user on this machine sends";
         if self.whole {
             return match (taken, self.waiting.is_empty()) {

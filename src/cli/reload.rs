@@ -53,7 +53,8 @@ pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigE
     for warning in &new.settings.warnings {
         tracing::warn!("{warning}");
     }
-    let (changed, restart) = (changes.len(), restart.join(", "));
+    let changed = changes.len();
+    let restart = restart.join(", ");
     tracing::info!(changed, restart, "configuration reloaded");
 }
 
@@ -64,8 +65,8 @@ fn changes(old: &Effective, new: &Effective) -> Vec<SettingChange> {
         SettingChange { key, from, to }
     });
     let mut changes: Vec<_> = settings.collect();
-    let (before, after): (BTreeMap<_, _>, BTreeMap<_, _>) =
-        (old.nodes_rows().into_iter().collect(), new.nodes_rows().into_iter().collect());
+    let before: BTreeMap<_, _> = old.nodes_rows().into_iter().collect();
+    let after: BTreeMap<_, _> = new.nodes_rows().into_iter().collect();
     let mut keys: Vec<_> = before.keys().chain(after.keys()).collect();
     keys.sort();
     keys.dedup();
@@ -73,7 +74,8 @@ fn changes(old: &Effective, new: &Effective) -> Vec<SettingChange> {
         let of = |rows: &BTreeMap<String, String>| {
             rows.get(key).cloned().unwrap_or_else(|| "none".to_owned())
         };
-        let (from, to) = (of(&before), of(&after));
+        let from = of(&before);
+        let to = of(&after);
         if from != to {
             changes.push(SettingChange { key: format!("nodes.conf: {key}"), from, to });
         }
@@ -88,7 +90,8 @@ mod tests {
     use std::path::Path;
 
     fn load(dir: &Path, own: &str, nodes: &str) -> Effective {
-        let (file, conf) = (dir.join("own.toml"), dir.join("nodes.conf"));
+        let file = dir.join("own.toml");
+        let conf = dir.join("nodes.conf");
         std::fs::write(&file, format!("node = 1\nnodes = \"nodes.conf\"\n{own}")).unwrap();
         std::fs::write(conf, nodes).unwrap();
         let sources = Sources { file: Some(file), ..Sources::default() };

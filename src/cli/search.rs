@@ -2,16 +2,16 @@
 //! them.
 
 use super::args::ConnectArgs;
+use super::chat_session::ScriptClient;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
 use super::tail;
-use super::talk::ScriptClient;
-use crate::client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
-use crate::clock::now_ms;
-use crate::limits;
 use clap::Args;
 use jiff::tz::TimeZone;
+use rustchat_chat::limits;
+use rustchat_client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
+use rustchat_os::clock::now_ms;
 use std::io::{self, Write};
 
 /// Maximum number of results that a server returns.

@@ -2,20 +2,20 @@
 //! Succeeds only once all of them are committed.
 
 use super::args::ChatArgs;
+use super::chat_session::{self, ScriptClient};
 use super::lines::{Batch, Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::progress::Progress;
 use super::signals::Signals;
-use super::talk::{self, ScriptClient};
-use crate::chat::command::Target;
-use crate::chat::message::Body;
-use crate::chat::refusal::Refusal;
-use crate::client::{
+use rustchat_chat::command::Target;
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_client::{
     Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingMessage, WaitingState,
 };
-use crate::report::message_object::{MessageObject, text_of};
-use crate::ui::chat::emoji;
+use rustchat_report::message_object::{MessageObject, text_of};
+use rustchat_tui::chat::emoji;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
@@ -39,13 +39,14 @@ const LOOKUP_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     // An edit or a reaction uses all of the input as one text.
     let args = &ChatArgs { whole: args.whole || is_change(args), ..args.clone() };
-    let to = talk::full_name("--send", args.send.as_deref().unwrap_or_default())?;
+    let to = chat_session::full_name("--send", args.send.as_deref().unwrap_or_default())?;
     let mut signals = Signals::new()?;
-    let (mut started, mut sending) = (None, None);
+    let mut started = None;
+    let mut sending = None;
     let stopped = tokio::select! {
         result = send(args, &to, &mut started, &mut sending) => Err(result),
         () = signals.next() => Ok((false, "stopped by a signal".to_owned())),
-        time = talk::time_is_up(args.within) => Ok((true, format!("not done within {time:?}"))),
+        time = chat_session::time_is_up(args.within) => Ok((true, format!("not done within {time:?}"))),
     };
     let result = match stopped {
         Err(result) => result,
@@ -209,7 +210,8 @@ impl AlteredLines {
     }
 
     fn failure(&self) -> Option<Failure> {
-        let (invalid, long) = (self.invalid, self.long);
+        let invalid = self.invalid;
+        let long = self.long;
         let invalid = (invalid.0 > 0)
             .then(|| format!("invalid bytes were replaced (first in line {})", invalid.1));
         let long = (long.0 > 0).then(|| format!("long lines were split (first: line {})", long.1));
@@ -328,7 +330,7 @@ impl Sending {
                     let mut id = id;
                     id.number += offset;
                     let printed = MessageObject {
-                        at: talk::rfc3339(at_ms),
+                        at: chat_session::rfc3339(at_ms),
                         conversation: conversation.to_string(),
                         from: &self.talk.name,
                         id: id.to_string(),
@@ -341,7 +343,7 @@ impl Sending {
                         ..MessageObject::default()
                     }
                     .referring(&message.body);
-                    talk::print_json(&mut out, &printed)?;
+                    chat_session::print_json(&mut out, &printed)?;
                 }
                 out.flush()?;
             }
@@ -359,7 +361,7 @@ impl Sending {
 /// Finds the user or room with this name.
 pub(super) async fn recipient(client: &Client, name: &str) -> Result<Target, Failure> {
     if name.starts_with('#') {
-        return Ok(Target::Conversation(talk::join(client, name).await?));
+        return Ok(Target::Conversation(chat_session::join(client, name).await?));
     }
     Ok(Target::User(look_up(client, name).await?.user))
 }
@@ -374,7 +376,7 @@ async fn look_up(client: &Client, name: &str) -> Result<FoundUser, Failure> {
                 if !std::mem::replace(&mut warned, true) {
                     warn(&format!("{name}: {why}; trying again"));
                 }
-                tokio::time::sleep(talk::RETRY_DELAY).await;
+                tokio::time::sleep(chat_session::RETRY_DELAY).await;
             }
             Err(ClientError::Refused(why @ Refusal::NotLinked)) => {
                 return Err(Failure::usage(format!("{name:?}: {why}")));

@@ -8,15 +8,18 @@ use super::signals::{Hangups, Signals};
 use super::start::data::{self, Data};
 use super::start::{Start, Unready, keys};
 use super::systemd::Manager;
-use crate::chat::ids::ClusterId;
-use crate::client::security::Security;
-use crate::client::status::status;
 use crate::config::settings::LogFormat;
 use crate::config::{ConfigError, Node, StoreUrl};
-use crate::server::{self, Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec};
 use crate::telemetry::{self, Log};
-use crate::tls::Identity;
-use crate::{limits, raft};
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use rustchat_net::security::Security;
+use rustchat_net::status::status;
+use rustchat_net::tls::Identity;
+use rustchat_raft as raft;
+use rustchat_server::{
+    self as server, Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec,
+};
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -33,8 +36,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 pub(super) async fn run(args: &ServeArgs) -> Outcome {
     super::service::rejoin_as_service(args)?;
     // Before anything else, so that SIGHUP does not kill the process from here on.
-    let (mut signals, hangups) = (Signals::for_a_server()?, Hangups::new()?);
-    let (stop, mut manager) = (CancellationToken::new(), Manager::new());
+    let mut signals = Signals::for_a_server()?;
+    let hangups = Hangups::new()?;
+    let stop = CancellationToken::new();
+    let mut manager = Manager::new();
     if args.until_stdin_closes {
         stop_with_stdin(stop.clone());
     }
@@ -97,10 +102,13 @@ async fn prepare(
     args: &ServeArgs,
     running: &Effective,
 ) -> Result<Option<(Data, Option<Arc<Identity>>)>, Failure> {
-    let (new, rejoin, of_data) = (args.new, args.rejoin, running.clone());
+    let new = args.new;
+    let rejoin = args.rejoin;
+    let of_data = running.clone();
     let find = move || data::find(&of_data, new, rejoin);
     let Some(data) = start.until("looking for the data", find).await? else { return Ok(None) };
-    let (had_data, of_keys) = (!data.pristine, running.clone());
+    let had_data = !data.pristine;
+    let of_keys = running.clone();
     let read = move || keys::of_server(&of_keys, had_data);
     let keys = start.until("reading the keys", read).await?;
     Ok(keys.map(|keys| (data, keys)))
@@ -293,8 +301,9 @@ async fn print_start(
     if listening.await.is_err() {
         return;
     }
-    let (own, node_id, cluster) =
-        (running.client_listen, running.own.node_id, &running.nodes.cluster);
+    let own = running.client_listen;
+    let node_id = running.own.node_id;
+    let cluster = &running.nodes.cluster;
     print_line(&format!("server {node_id} of cluster {cluster:?} listens on {own}"));
     if let Some(key) = security.expected {
         print_line(&format!("key {key}"));

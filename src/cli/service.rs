@@ -72,7 +72,8 @@ pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
     let installed = effective.keys.value.starts_with(CONFIG_DIR) || unit().is_some();
     let applies = installed && rustix::process::getuid().is_root();
     let Some(user) = user().filter(|_| applies) else { return Ok(()) };
-    let (mut command, name) = (again_as(&user)?, &user.name);
+    let mut command = again_as(&user)?;
+    let name = &user.name;
     command.stdin(Stdio::null());
     let output = match command.output() {
         Ok(output) => output,

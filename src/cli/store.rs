@@ -6,11 +6,11 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::owner::KeepOwner;
 use super::place;
-use crate::chat::command::Command;
-use crate::store::check::{self, Replay, Report};
-use crate::store::record::LogEntry;
-use crate::store::{StoreError, format};
-use crate::wire::raft::{Batch, Payload};
+use rustchat_chat::command::Command;
+use rustchat_store::check::{self, Replay, Report};
+use rustchat_store::record::LogEntry;
+use rustchat_store::{StoreError, format};
+use rustchat_wire::raft::{Batch, Payload};
 use std::io::{self, BufWriter, Write};
 
 /// Checks the data, and prints it with `--dump`.
@@ -20,9 +20,14 @@ pub(super) fn run(command: &StoreCommand) -> Outcome {
     let _owner = KeepOwner::of_data(&place);
     let mut out = BufWriter::new(output());
     let report = if *dump {
-        check::check(&place, &mut out, &commands, true)?
+        check::check(&*rustchat_server::stopped_store::open(&place)?, &mut out, &commands, true)?
     } else {
-        let report = check::check(&place, &mut io::sink(), &commands, true)?;
+        let report = check::check(
+            &*rustchat_server::stopped_store::open(&place)?,
+            &mut io::sink(),
+            &commands,
+            true,
+        )?;
         summary(&mut out, &report)?;
         report
     };

@@ -5,9 +5,9 @@
 //! started only after it is ready. A server that waits for its network or disk is not ready, and
 //! asks for more time to start.
 
-use crate::raft::NodeStatus;
-use crate::server::Liveness;
-use crate::wire::code::Role;
+use rustchat_raft::NodeStatus;
+use rustchat_server::Liveness;
+use rustchat_wire::code::Role;
 use std::io;
 use std::os::unix::net::UnixDatagram;
 use std::time::{Duration, Instant};
@@ -133,7 +133,9 @@ struct PendingChanges {
 
 impl Notifier {
     fn new(watchdog: Option<Duration>) -> Self {
-        let (ready, stopping, beats) = (false, false, 0);
+        let ready = false;
+        let stopping = false;
+        let beats = 0;
         Self {
             watchdog,
             ready,
@@ -225,7 +227,7 @@ mod tests {
 
     fn pulse(beats: u64, leader: Option<u32>) -> Liveness {
         let node = NodeStatus {
-            role: crate::raft::Role::Follower,
+            role: rustchat_raft::Role::Follower,
             term: 42,
             leader,
             commit: 9,
@@ -245,7 +247,8 @@ mod tests {
 
     #[test]
     fn ready_is_said_once_and_without_a_leader() {
-        let (mut core, now) = (Notifier::new(None), Instant::now());
+        let mut core = Notifier::new(None);
+        let now = Instant::now();
         assert!(say(&mut core, &Liveness { beats: 1, ..Liveness::default() }, now).is_empty());
         let words = say(&mut core, &pulse(2, None), now);
         assert_eq!(words, ["READY=1", "STATUS=follower t42 no leader, 1 of 3 up lag 2"]);
@@ -254,7 +257,8 @@ mod tests {
 
     #[test]
     fn a_server_that_waits_is_not_ready_and_gets_more_time() {
-        let (mut core, now) = (Notifier::new(Some(Duration::from_secs(30))), Instant::now());
+        let mut core = Notifier::new(Some(Duration::from_secs(30)));
+        let now = Instant::now();
         let waits =
             Liveness { beats: 1, unavailable: Some("no network".into()), ..Liveness::default() };
         let words = say(&mut core, &waits, now);
@@ -269,7 +273,8 @@ mod tests {
 
     #[test]
     fn a_failed_notification_is_sent_again() {
-        let (mut core, now) = (Notifier::new(Some(Duration::from_secs(4))), Instant::now());
+        let mut core = Notifier::new(Some(Duration::from_secs(4)));
+        let now = Instant::now();
         let words = core.on_liveness(&pulse(1, None), now);
         assert_eq!(words.len(), 3, "{words:?}");
         assert_eq!(core.on_liveness(&pulse(2, None), now), words);
@@ -278,7 +283,8 @@ mod tests {
     #[test]
     fn the_watchdog_is_fed_by_beats_alone() {
         let every = Duration::from_secs(4);
-        let (mut core, mut now) = (Notifier::new(Some(every)), Instant::now());
+        let mut core = Notifier::new(Some(every));
+        let mut now = Instant::now();
         let mut fed = |beats, leader, after| {
             now += after;
             say(&mut core, &pulse(beats, leader), now).contains(&"WATCHDOG=1".to_owned())
@@ -292,7 +298,8 @@ mod tests {
 
     #[test]
     fn the_status_follows_but_not_at_every_change() {
-        let (mut core, now) = (Notifier::new(None), Instant::now());
+        let mut core = Notifier::new(None);
+        let now = Instant::now();
         say(&mut core, &pulse(1, None), now);
         let next = pulse(2, Some(2));
         assert!(say(&mut core, &next, now + STATUS_INTERVAL / 2).is_empty());

@@ -2,17 +2,17 @@
 //! until stopped. Printed messages are marked as read, so they are not printed again.
 
 use super::args::ChatArgs;
+use super::chat_session::{self, ScriptClient};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, reader_left};
 use super::pipe;
 use super::signals::Signals;
-use super::talk::{self, ScriptClient};
-use crate::chat::ids::ConversationId;
-use crate::chat::message::{KIND_NOTE, Run};
-use crate::chat::refusal::Refusal;
-use crate::chat::write::RoomRole;
-use crate::client::{Client, ClientError, ClientEvent, ConversationInfo};
-use crate::report::message_object::{MessageObject, note_of, text_of};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::message::{KIND_NOTE, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::{Client, ClientError, ClientEvent, ConversationInfo};
+use rustchat_report::message_object::{MessageObject, note_of, text_of};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::pin::pin;
@@ -34,7 +34,7 @@ const BATCH_BYTES: usize = 256 * 1024;
 /// room, and with 75 if `--within` is over before the login.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     let with = args.tail.as_ref().and_then(Option::as_deref);
-    let with = with.map(|name| talk::full_name("--tail", name)).transpose()?;
+    let with = with.map(|name| chat_session::full_name("--tail", name)).transpose()?;
     if args.pipe && with.is_none() && !args.json {
         return Err(Failure::usage(
             "--pipe needs a recipient: name one with --tail, or use --json",
@@ -45,7 +45,7 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         talk = ScriptClient::start(args) => talk?,
         () = signals.next() => return Ok(End::Done),
         () = reader_left(), if !args.pipe => return Ok(End::Done),
-        time = talk::time_is_up(args.within) => {
+        time = chat_session::time_is_up(args.within) => {
             let text = format!("not logged in within {time:?}; try again later");
             return Err(Failure::text(Kind::Again, text));
         }
@@ -116,7 +116,7 @@ async fn print_and_send(
 async fn enter(client: Client, name: Option<String>) -> Failure {
     match name {
         Some(room) if room.starts_with('#') => {
-            if let Err(failure) = talk::join(&client, &room).await {
+            if let Err(failure) = chat_session::join(&client, &room).await {
                 return failure;
             }
         }
@@ -170,7 +170,8 @@ async fn print_all(
     let mut wanted = args.count.unwrap_or(u64::MAX);
     while wanted > 0 {
         let mut event = Some(talk.next().await?);
-        let (mut printed, mut text) = (BTreeMap::new(), Vec::new());
+        let mut printed = BTreeMap::new();
+        let mut text = Vec::new();
         let mut left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
@@ -182,7 +183,8 @@ async fn print_all(
                 }
                 ClientEvent::Conversation(info) => choice.learn(talk, &info),
                 ClientEvent::Messages(run) if choice.takes(run.conversation) => {
-                    let (conversation, mut last) = (run.conversation, run.last_seq());
+                    let conversation = run.conversation;
+                    let mut last = run.last_seq();
                     // A bot that read its own messages could answer them forever.
                     let is_hidden = args.pipe && run.sender == talk.me;
                     if let Some(mut run) = before.new_in(run).filter(|_| !is_hidden) {
@@ -314,8 +316,10 @@ pub(super) fn print(
     json: bool,
 ) -> io::Result<()> {
     let from = talk.sender(run);
-    let (room, to) = (talk.room(run.conversation), talk.addressee(run.conversation, run.sender));
-    let (at, conversation) = (talk::rfc3339(run.at_ms), run.conversation.to_string());
+    let room = talk.room(run.conversation);
+    let to = talk.addressee(run.conversation, run.sender);
+    let at = chat_session::rfc3339(run.at_ms);
+    let conversation = run.conversation.to_string();
     for (offset, body) in (0..).zip(&run.bodies) {
         let note = note_of(body);
         // An edit or a reaction that was undone, or that the user may not see, is no news.
@@ -338,9 +342,9 @@ pub(super) fn print(
         }
         .referring(body);
         if json {
-            talk::print_json(out, &message)?;
+            chat_session::print_json(out, &message)?;
         } else {
-            talk::print_line(out, run.at_ms, &message)?;
+            chat_session::print_line(out, run.at_ms, &message)?;
         }
     }
     Ok(())

@@ -115,7 +115,8 @@ impl ChatSettings {
                 wrong.push(table.source.wrong(at, text));
                 continue;
             };
-            let (file, line) = (table.source.file.to_owned(), table.source.line(at));
+            let file = table.source.file.to_owned();
+            let line = table.source.line(at);
             let value = (key.get_ref().to_string(), action.to_owned());
             self.keys.push(Given { value, origin: Origin::Line { file, line } });
         }

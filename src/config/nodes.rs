@@ -2,7 +2,7 @@
 
 use super::toml_table::{At, Source, Table};
 use super::{ConfigError, DISCOVERY_PORT, Node, Nodes, StoreUrl};
-use crate::limits;
+use rustchat_chat::limits;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use toml::de::DeValue;

@@ -57,7 +57,8 @@ fn masked_options(options: &str) -> Option<String> {
     for option in options.split('&') {
         let (key, value) = option.split_once('=').unwrap_or((option, ""));
         let is_in = |names: &str| names.split(' ').any(|name| name.eq_ignore_ascii_case(key));
-        let (is_secret, is_text) = (is_in(SECRET_OPTIONS), is_in(TEXT_OPTIONS));
+        let is_secret = is_in(SECRET_OPTIONS);
+        let is_text = is_in(TEXT_OPTIONS);
         let is_public = is_text || is_in(PLAIN_OPTIONS);
         let is_known = option.is_empty() || (option.contains('=') && (is_public || is_secret));
         let may_end_password = option.contains('@') && !(is_text || is_secret);

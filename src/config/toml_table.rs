@@ -108,7 +108,8 @@ impl<'a> Table<'a> {
         match number.filter(|n| range.contains(n)) {
             Some(value) => Ok(Some(At { value, at: span.start })),
             None => {
-                let (low, high) = (range.start(), range.end());
+                let low = range.start();
+                let high = range.end();
                 let text = format!("{key:?} must be a whole number from {low} to {high}");
                 Err(self.source.wrong(span.start, text))
             }

@@ -1,12 +1,12 @@
 //! A second user of the demo, who creates a room and writes the welcome through the cluster itself.
 
-use crate::chat::command::{RoomAction, Target};
-use crate::chat::ids::UserId;
-use crate::chat::message::Body;
-use crate::chat::refusal::Refusal;
-use crate::chat::write::RoomRole;
-use crate::client::{Account, Client, ClientConfig, ClientError, ClientEvent, Connection};
 use anyhow::{Context, bail};
+use rustchat_chat::command::{RoomAction, Target};
+use rustchat_chat::ids::UserId;
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::{Account, Client, ClientConfig, ClientError, ClientEvent, Connection};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::{sleep, timeout};

@@ -4,17 +4,17 @@
 mod guide;
 pub(crate) mod servers;
 
-use crate::chat::name::UserName;
-use crate::chat::text::printable;
 use crate::cli::args::DemoArgs;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::signals::Signals;
-use crate::client::security::Security;
-use crate::client::status::status;
-use crate::client::{Account, ClientConfig, Finding};
-use crate::ui::chat::{ChatOptions, Ended};
 use anyhow::{Context, bail};
 use guide::Welcome;
+use rustchat_chat::name::UserName;
+use rustchat_chat::text::printable;
+use rustchat_client::{Account, ClientConfig, Finding};
+use rustchat_net::security::Security;
+use rustchat_net::status::status;
+use rustchat_tui::chat::{ChatOptions, Ended};
 use servers::Servers;
 use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
@@ -78,7 +78,7 @@ async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
     guide::welcome(&config, guide, &text).await.context("writing the welcome")?;
     print_line("to join as another user, run this in a second terminal:");
     print_line(&second);
-    let chat = Box::pin(crate::ui::chat::run(config, ChatOptions::default()));
+    let chat = Box::pin(rustchat_tui::chat::run(config, ChatOptions::default()));
     match chat.await? {
         Ended::Quit { .. } => Ok(()),
         Ended::Failed(why) => bail!(why),
@@ -180,7 +180,8 @@ fn keep(servers: &Servers, user: &str) -> anyhow::Result<String> {
     let program = quoted(&program()?);
     let conf = quoted(&servers.conf());
     for node_id in (1..).take(servers.addresses.len()) {
-        let (data, log) = (quoted(&servers.data(node_id)), quoted(&servers.log(node_id)));
+        let data = quoted(&servers.data(node_id));
+        let log = quoted(&servers.log(node_id));
         text.push_str(&format!(
             "{program} serve --node {node_id} --nodes {conf} --data {data} >>{log} 2>&1 &\n\
              servers=\"$servers $!\"\n"

@@ -3,9 +3,9 @@
 //! this process.
 
 use crate::config::StoreUrl;
-use crate::tls::{self, Fingerprint};
-use crate::wire::message::ServerAddress;
 use anyhow::{Context, bail};
+use rustchat_net::tls::{self, Fingerprint};
+use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, OpenOptions};
@@ -237,7 +237,8 @@ impl Servers {
     }
 
     fn make_keys(&self, count: u32) -> anyhow::Result<Fingerprint> {
-        let (dir, now) = (self.dir.join("keys"), SystemTime::now());
+        let dir = self.dir.join("keys");
+        let now = SystemTime::now();
         let key = tls::make_keys(&dir, &self.layout.cluster, now)?;
         for node_id in 1..=count {
             tls::make_node(&dir, node_id, false, now)?;

@@ -22,14 +22,14 @@ pub(super) struct Files {
 }
 
 pub(super) struct Reopen {
-    wanted: Arc<AtomicBool>,
+    requested: Arc<AtomicBool>,
     lines: NonBlocking,
 }
 
 impl Reopen {
     /// Makes the writer reopen the file under its usual name.
     pub(super) fn now(&self) {
-        self.wanted.store(true, Ordering::Relaxed);
+        self.requested.store(true, Ordering::Relaxed);
         // An empty write wakes the writer thread.
         drop(self.lines.clone().write(&[]));
     }
@@ -44,13 +44,14 @@ impl Files {
         // Created here, because the library prints an error to the terminal if the directory is
         // missing.
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
-        let wanted = Arc::new(AtomicBool::new(false));
-        let (dir, name) = (dir.to_path_buf(), name.to_owned());
+        let requested = Arc::new(AtomicBool::new(false));
+        let dir = dir.to_path_buf();
+        let name = name.to_owned();
         let file = appender(&dir, &name, keep)?;
-        let daily = Daily { dir, name, keep, file, reopen: Arc::clone(&wanted) };
+        let daily = Daily { dir, name, keep, file, reopen: Arc::clone(&requested) };
         let waiting = NonBlockingBuilder::default().buffered_lines_limit(WAITING_LINES);
         let (lines, guard) = waiting.finish(daily);
-        Ok(Self { reopen: Reopen { wanted, lines: lines.clone() }, lines, guard })
+        Ok(Self { reopen: Reopen { requested, lines: lines.clone() }, lines, guard })
     }
 }
 

@@ -2,7 +2,8 @@
 //! `node`, then the event's fields. Control characters are escaped, so that a line cannot act on a
 //! terminal.
 
-use crate::chat::text::printable_json;
+use super::targets::target_of;
+use rustchat_chat::text::printable_json;
 use serde_json::Value;
 use std::fmt;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -44,7 +45,7 @@ where
         let mut add_key = |key: &str, value: Value| line.push((key.to_owned(), value));
         add_key("ts", now().into());
         add_key("level", meta.level().to_string().to_lowercase().into());
-        add_key("target", meta.target().into());
+        add_key("target", target_of(meta.target()).into());
         add_key("msg", found.message.into());
         add_key("cluster", self.cluster.clone().into());
         add_key("node", self.node.into());

@@ -5,27 +5,28 @@
 mod files;
 mod journal;
 mod json;
+mod targets;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
 mod text;
 
-use crate::chat::text::printable;
 use files::{Files, Reopen};
 use journal::StandardError;
 pub use journal::error_prefix;
 use json::Json;
+use rustchat_chat::text::printable;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
-use text::Text;
+use text::{Fields, Text};
 use tracing_appender::non_blocking::WorkerGuard;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 /// Days of log files that a full-screen program keeps.
-const KEPT_FILES: usize = 5;
+const DAYS_OF_FILES: usize = 5;
 
 /// The settings of a server's log.
 #[derive(Clone, Debug)]
@@ -81,7 +82,7 @@ fn filters(level: &str, quiet: &str) -> Result<EnvFilter, String> {
         "warn" | "info" | "debug" | "trace" => format!("warn,rustchat={level},{quiet}"),
         filters => filters.to_owned(),
     };
-    EnvFilter::builder().parse(text).map_err(|why| why.to_string())
+    EnvFilter::builder().parse(targets::with_modules(&text)).map_err(|why| why.to_string())
 }
 
 /// Starts a server's log: to standard error and, if a directory is given, to daily files.
@@ -119,7 +120,8 @@ where
 {
     match text {
         Some(colours) => {
-            fmt::layer().fmt_fields(Text).with_writer(writer).with_ansi(colours).boxed()
+            let layer = fmt::layer().fmt_fields(Fields).with_writer(writer).with_ansi(colours);
+            layer.event_format(Text { colours }).boxed()
         }
         None => fmt::layer().with_writer(writer).event_format(json).boxed(),
     }
@@ -130,30 +132,31 @@ where
 /// nothing, if the file cannot be opened.
 #[must_use]
 pub(crate) fn to_file(dir: &Path, name: &str) -> Option<WorkerGuard> {
-    let Files { lines, guard, .. } = Files::open(&dir.join("log"), name, KEPT_FILES).ok()?;
-    let level = std::env::var("RUSTCHAT_LOG").unwrap_or_default();
-    let filter = filters(&level, "").ok().filter(|_| !level.is_empty());
+    let Files { lines, guard, .. } = Files::open(&dir.join("log"), name, DAYS_OF_FILES).ok()?;
+    let level = std::env::var("RUSTCHAT_LOG").ok().filter(|level| !level.is_empty());
+    let filter = level.and_then(|level| filters(&level, "").ok());
     let filter = filter.or_else(|| filters("info", "").ok())?;
-    let log = fmt::fmt().fmt_fields(Text).with_env_filter(filter).with_writer(lines);
-    tracing::subscriber::set_global_default(log.with_ansi(false).finish()).ok()?;
+    let log = fmt::fmt().fmt_fields(Fields).with_env_filter(filter).with_writer(lines);
+    let log = log.with_ansi(false).event_format(Text { colours: false });
+    tracing::subscriber::set_global_default(log.finish()).ok()?;
     Some(guard)
 }
 
 /// Logs panics, and prints them to standard error.
 pub fn panics() {
     std::panic::set_hook(Box::new(|panic| {
-        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let location = panic.location().map(ToString::to_string).unwrap_or_default();
         let thread = std::thread::current().name().unwrap_or("unnamed").to_owned();
         let why = printable(panic.payload_as_str().unwrap_or("no text"));
         let why = why.as_ref();
-        tracing::error!(place, thread, why, "panic");
+        tracing::error!(place = location, thread, why, "panic");
         let trace = std::backtrace::Backtrace::capture();
         let mut err = std::io::stderr().lock();
         // If standard error is closed, the panic is still in the log.
         let prefix = error_prefix();
         drop(writeln!(
             err,
-            "{prefix}rustchat: bug in rustchat at {place}, please report it: {why}\n{trace}"
+            "{prefix}rustchat: bug in rustchat at {location}, please report it: {why}\n{trace}"
         ));
     }));
 }

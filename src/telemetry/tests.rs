@@ -2,7 +2,7 @@
 
 use super::lines;
 use super::testing::CapturedLog;
-use crate::support::{hostile, terminal};
+use rustchat_testing::{hostile, terminal};
 use std::fmt;
 use tracing_subscriber::layer::SubscriberExt;
 

@@ -56,7 +56,8 @@ fn a_wrong_password_and_an_unknown_name_get_one_answer(stores: Stores) {
     cluster.person("alice").register();
     let wrong = cluster.person("alice").elsewhere("thief").with_password("guessed").known();
     let unknown = cluster.person("nobody").known();
-    let (wrong, unknown) = (refused(&wrong, &[]), refused(&unknown, &[]));
+    let wrong = refused(&wrong, &[]);
+    let unknown = refused(&unknown, &[]);
     assert_eq!(wrong.replace("alice", "NAME"), unknown.replace("nobody", "NAME"));
 }
 
@@ -124,7 +125,8 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     assert_eq!(listed[1]["revoked"], true);
 
     let mut again = Raw::connect(cluster.address(other), device);
-    let (name, signature) = ("alice".to_owned(), Bytes::new());
+    let name = "alice".to_owned();
+    let signature = Bytes::new();
     again.send(&ClientMsg::Token { name, token, signature });
     let refusal = again.until("a refusal", |message| match message {
         ServerMsg::Refused { refusal, .. } => Some(refusal),
@@ -271,7 +273,8 @@ fn a_person_is_asked_for_the_password_once() {
 fn a_recorded_login_cannot_be_replayed(stores: Stores) {
     let cluster = stores.start(1);
     let leader = cluster.leader().node_id;
-    let (key, device) = (DeviceKey::generate().unwrap(), DeviceId([4; 16]));
+    let key = DeviceKey::generate().unwrap();
+    let device = DeviceId([4; 16]);
     let connect = || Raw::connect(cluster.address(leader), device);
     let mut alice = connect();
     alice.key = Some(key.public());
@@ -281,9 +284,11 @@ fn a_recorded_login_cannot_be_replayed(stores: Stores) {
     again.signature = key.sign(again.challenge.0, device, &again.challenge.1);
     again.token_login("alice", token.clone());
     let mut thief = connect();
-    let (name, signature) = ("alice".to_owned(), again.signature.clone());
+    let name = "alice".to_owned();
+    let signature = again.signature.clone();
     for signature in [Bytes::new(), signature] {
-        let (name, token) = (name.clone(), token.clone());
+        let name = name.clone();
+        let token = token.clone();
         thief.send(&ClientMsg::Token { name, token, signature });
         let refusal = thief.until("a refusal", |message| match message {
             ServerMsg::Refused { refusal, .. } => Some(refusal),

@@ -52,9 +52,11 @@ fn inspect(cluster: &Cluster, file: &Path) -> Value {
 
 #[track_caller]
 fn restore(cluster: &mut Cluster, node_id: u32, file: &Path, more: &[&str], code: i32) -> String {
-    let (file, conf) = (file.to_str().unwrap().to_owned(), cluster.conf());
+    let file = file.to_str().unwrap().to_owned();
+    let conf = cluster.conf();
     let mut words = vec!["backup", "restore", &file];
-    let (id_text, conf) = (node_id.to_string(), conf.to_str().unwrap().to_owned());
+    let id_text = node_id.to_string();
+    let conf = conf.to_str().unwrap().to_owned();
     if cluster.node(node_id).store().is_none() {
         words.extend(["--node", &id_text, "--nodes", &conf]);
     }
@@ -65,7 +67,8 @@ fn restore(cluster: &mut Cluster, node_id: u32, file: &Path, more: &[&str], code
 fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     let mut cluster = stores.start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let lines: Vec<_> = (0..300).map(|n| format!("line {n}")).collect();
     alice.send("bob", &lines.iter().map(String::as_str).collect::<Vec<_>>());
@@ -139,14 +142,16 @@ fn a_restore_names_the_access_and_the_old_data_that_it_leaves(stores: Stores) {
 fn a_running_cluster_is_backed_up(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let lines: Vec<_> = (0..2000).map(|n| format!("line {n}")).collect();
     let talk = alice.start_sending("bob", &lines);
     let acked = talk.wait_for(100, SOON).len();
     let conf = cluster.conf();
     let words = ["backup", "create", "--nodes", conf.to_str().unwrap()];
-    let (file, lost) = (cluster.home().join("one.backup"), cluster.home().join("two.backup"));
+    let file = cluster.home().join("one.backup");
+    let lost = cluster.home().join("two.backup");
     let create = |cluster: &Cluster, more: &[&str], file: &Path| {
         rustchat(cluster, &[&words, more, &["--out"]].concat(), file)
     };
@@ -241,7 +246,8 @@ fn interrupted(cluster: &mut Cluster, alice: &Person, lines: &[String]) -> usize
     let mut stdin = child.stdin.take().unwrap();
     let answers = BufReader::new(child.stdout.take().unwrap());
     let (first, rest) = lines.split_at(lines.len() / 10);
-    let (first, rest) = (first.join("\n") + "\n", rest.join("\n") + "\n");
+    let first = first.join("\n") + "\n";
+    let rest = rest.join("\n") + "\n";
     // In a thread of its own: a client whose output is not read stops reading its input.
     let (go_on, may) = std::sync::mpsc::sync_channel::<()>(1);
     let writer = std::thread::spawn(move || {
@@ -277,7 +283,8 @@ fn bytes(dir: &Path) -> u64 {
 fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     let carol = cluster.person("carol");
     bob.register();
     let before = alice.send("bob", &["before 1", "before 2", "before 3"]);

@@ -293,7 +293,8 @@ fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
             .sum::<f64>()
     });
     assert!((number(&shards, "disk_ratio") - sharded / unsharded).abs() < 1e-9, "{shards}");
-    let (pages, growth) = (&shards["pages"], &shards["growth"]);
+    let pages = &shards["pages"];
+    let growth = &shards["growth"];
     assert!(pages["local"]["count"] == 20 && pages["remote"]["count"] == 20, "{shards}");
     let moved = number(growth, "moved_slots") / number(growth, "share_slots");
     assert!((0.85..1.15).contains(&moved) && number(growth, "moved_bytes") > 0.0, "{shards}");

@@ -109,7 +109,8 @@ fn a_command_with_a_wrong_password_runs_once() {
 fn settings_apply_and_their_mistakes_are_named() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["hello"]);
     // With a byte order mark and CRLF, as an editor on Windows saves it.
@@ -138,7 +139,8 @@ fn settings_apply_and_their_mistakes_are_named() {
 fn notifications_use_the_terminals_protocol() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["first"]);
     // Each round has its own text, because the screen also shows the earlier one.
@@ -192,7 +194,8 @@ fn a_late_answer_about_the_background_types_nothing() {
 fn the_editor_works_without_a_screen_too() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["hello"]);
     let script = alice.home().join("editor.sh");
@@ -217,7 +220,8 @@ fn the_editor_works_without_a_screen_too() {
 fn everything_works_in_line_mode() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["hello", "\x1b[2Jare you there?"]);
     let dumb = [("TERM", "dumb")];

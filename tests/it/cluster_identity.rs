@@ -51,7 +51,8 @@ fn stay(real: &mut Cluster, other: &Cluster, tail: &ChatProcess, heard: usize, t
 fn a_restored_test_copy_attracts_no_clients() {
     let mut real = Cluster::start(1);
     real.leader();
-    let (alice, bob) = (real.person("alice"), real.person("bob"));
+    let alice = real.person("alice");
+    let bob = real.person("bob");
     bob.register();
     alice.send("bob", &["before"]);
     let backup = real.home().join("test.backup");
@@ -96,7 +97,8 @@ fn a_restored_test_copy_attracts_no_clients() {
 fn a_recreated_cluster_needs_the_users_confirmation() {
     let mut real = Cluster::start(1);
     real.leader();
-    let (alice, bob) = (real.person("alice"), real.person("bob"));
+    let alice = real.person("alice");
+    let bob = real.person("bob");
     bob.register();
     alice.send("bob", &["before"]);
     let mut other = beside(&real);
@@ -123,7 +125,8 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
     // Bob has not agreed.
     real.up(1);
     real.leader();
-    let (carol, server) = (real.person("carol"), real.address(1).to_string());
+    let carol = real.person("carol");
+    let server = real.address(1).to_string();
     // Two clusters with the same name and key answer, and carol knows neither.
     let said = ends(&carol.run(&["--send", "bob"], &["to whom?"]), 64);
     assert!(said.contains(&other_id) && said.contains(&server), "{said}");
@@ -135,7 +138,8 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
 fn a_renamed_cluster_is_still_the_one_that_is_known() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["before"]);
     let conf = std::fs::read_to_string(cluster.conf()).unwrap();

@@ -27,12 +27,14 @@ fn spoken<'a>(said: &'a [PrintedMessage], by: &str) -> Vec<&'a str> {
 fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     let cluster = stores.start(3);
     let leader = cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     // The leader assigns clients only to followers that have its log.
     cluster.same_state();
-    let (hears_a, hears_b) = (alice.tail(), bob.tail());
+    let hears_a = alice.tail();
+    let hears_b = bob.tail();
     // Each follower serves one client: the leader assigns clients to followers in turn.
     wait_until(SOON, "a session on each follower and none on the leader", || {
         let all = cluster.status();
@@ -53,7 +55,8 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
 fn missed_messages_come_first_and_only_once(stores: Stores) {
     let cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let missed = lines("missed", 5);
     alice.send("bob", &missed.iter().map(String::as_str).collect::<Vec<_>>());
@@ -67,7 +70,8 @@ fn missed_messages_come_first_and_only_once(stores: Stores) {
 
 fn the_conversation_goes_on_when_the_leader_dies(stores: Stores) {
     let mut cluster = stores.start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     cluster.leader();
     bob.register();
     let tail = bob.tail();
@@ -87,7 +91,8 @@ fn the_conversation_goes_on_when_the_leader_dies(stores: Stores) {
 fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.register();
     let texts = lines("line", 3000);

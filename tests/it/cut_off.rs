@@ -22,7 +22,8 @@ fn serving(cluster: &Cluster) -> u32 {
 fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
     let cluster = Cluster::setup().proxied().start(3);
     cluster.healthy();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     let tail = bob.tail();
@@ -45,7 +46,8 @@ fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
 fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     let tail = bob.tail();

@@ -49,7 +49,8 @@ fn damages() -> [Damage; 3] {
 #[test]
 fn a_damaged_log_does_not_vote_and_rejoins() {
     let mut cluster = Cluster::setup().proxied().start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     cluster.leader();
     bob.register();
     let mut sent = 0;
@@ -128,13 +129,15 @@ const WAYS: [Damage; 6] = [
 fn with_any_damage_a_server_has_everything_or_explains_recovery() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let lines: Vec<_> = (0..100).map(|n| format!("line {n} {}", "x".repeat(500))).collect();
     alice.send("bob", &lines.iter().map(String::as_str).collect::<Vec<_>>());
     cluster.signal(1, "TERM");
     assert!(cluster.node(1).ended(DETECTION).success());
-    let (data, kept) = (cluster.node(1).data.clone(), cluster.home().join("kept"));
+    let data = cluster.node(1).data.clone();
+    let kept = cluster.home().join("kept");
     copy(&data, &kept);
     let opened = Command::new("chmod").args(["-R", "a+rX"]).arg(&kept).status().unwrap();
     assert!(opened.success());
@@ -147,8 +150,8 @@ fn with_any_damage_a_server_has_everything_or_explains_recovery() {
         std::fs::remove_dir_all(&data).unwrap();
         copy(&kept, &data);
         damage(&data.join(path));
-        let (what, before) =
-            (format!("{way}: {}", path.display()), cluster.node(1).wrote("log").len());
+        let what = format!("{way}: {}", path.display());
+        let before = cluster.node(1).wrote("log").len();
         cluster.up(1);
         let serves = wait_until(2 * DETECTION, &what, || {
             let runs = cluster.node(1).runs();

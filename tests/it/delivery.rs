@@ -102,7 +102,8 @@ fn last_push(raw: &mut Raw, seq: u64) -> ConversationId {
 /// All devices of both users get everything, whichever server they are connected to.
 fn every_device_of_a_user_gets_everything(stores: Stores) {
     let cluster = stores.start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.register();
     let devices = [bob.tail(), bob.tail(), alice.tail()];
@@ -195,7 +196,8 @@ fn readers_that_stop_reading_cost_little_memory() {
     let leader = cluster.leader().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
-    let (with, without) = (others[0], others[1]);
+    let with = others[0];
+    let without = others[1];
     let mut alice = Raw::connect(cluster.address(leader), DeviceId([100; 16]));
     alice.register("alice", "a long password");
     alice.resume(vec![]);
@@ -250,7 +252,8 @@ impl Flood {
 #[test]
 fn a_device_prints_what_another_one_has_read_meanwhile() {
     let cluster = Cluster::start(3);
-    let (phone, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let phone = cluster.person("alice");
+    let bob = cluster.person("bob");
     let desk = cluster.person("alice").elsewhere("desk");
     phone.register();
     bob.register();

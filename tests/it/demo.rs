@@ -73,7 +73,8 @@ fn gone(dir: &Path) {
 #[test]
 fn its_commands_work_and_a_signal_removes_everything() {
     let mut demo = Demo::start(&["--user", "dora"]);
-    let (dora, bob) = (demo.command(), demo.command());
+    let dora = demo.command();
+    let bob = demo.command();
     assert!(dora.contains("--user dora") && bob.contains("--user bob"), "{dora}\n{bob}");
     let dir = demo.dirs().pop().expect("a directory");
     assert_eq!(servers(&dir), 3);

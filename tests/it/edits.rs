@@ -50,7 +50,8 @@ fn has_no_secret(cluster: &mut Cluster) {
 fn a_deleted_text_leaves_no_copy_although_servers_die(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let said = alice.send("bob", &["the secret word", "hello"]);
     let id = said[0].id.as_str();
@@ -71,7 +72,8 @@ fn a_deleted_text_leaves_no_copy_although_servers_die(stores: Stores) {
     let (out, err) = texts(&read);
     assert!(out.contains("(deleted)") && !out.contains(SECRET), "{out}{err}");
 
-    let (file, conf) = (cluster.home().join("fresh.backup"), cluster.conf());
+    let file = cluster.home().join("fresh.backup");
+    let conf = cluster.conf();
     let mut create = cluster.program();
     create.args(["backup", "create", "--nodes"]).arg(conf).arg("--out").arg(&file);
     ends(&create.output().unwrap(), 0);
@@ -120,10 +122,12 @@ fn topics_and_messages_of_an_archived_room_are_deleted(stores: Stores) {
 fn lines_say_what_became_of_a_message() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let said = alice.send("bob", &["helo", "wrong window"]);
-    let (helo, wrong) = (said[0].id.as_str(), said[1].id.as_str());
+    let helo = said[0].id.as_str();
+    let wrong = said[1].id.as_str();
     let edit = change(&alice, "bob", &["--edit", helo], &["hello", "bob"]);
     assert_eq!((&edit["edits"], &edit["text"]), (&json!(helo), &json!("hello\nbob")));
     let reaction = change(&alice, "bob", &["--react", helo], &[":rocket:"]);
@@ -176,7 +180,8 @@ fn an_older_client_gets_an_edit_as_a_text() {
 #[test]
 fn a_text_is_deleted_in_the_other_cluster_too() {
     let (mut west, mut east) = linked(Stores::Embedded);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let known = alice.send("bob@east", &["the secret word", "hello"]);
     change(&alice, "bob@east", &["--edit", &known[0].id], &["a better secret"]);
@@ -200,7 +205,8 @@ fn a_text_is_deleted_in_the_other_cluster_too() {
 #[test]
 fn another_cluster_gets_no_edit_of_an_earlier_message_and_follows_deleted_topics() {
     let (west, mut east) = linked(Stores::Embedded);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     create(&west, &["board", "--private", "--owner", "alice"]);

@@ -39,7 +39,8 @@ fn the_surviving_servers_report_the_whole_election() {
     assert!(before.iter().any(|e| e["kind"] == "elected"), "{before:?}");
     cluster.kill(old.node_id);
     let new = cluster.leader();
-    let (term, node_id) = (new.term, new.node_id.to_string());
+    let term = new.term;
+    let node_id = new.node_id.to_string();
     let all = wait_until(SOON, "the follower tells of its leader too", || {
         let (code, all) = events(&cluster, &[]);
         assert_eq!(code, Some(1), "one of them cannot be asked");

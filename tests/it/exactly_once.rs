@@ -78,7 +78,8 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected(stores: Sto
 
 fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
     let mut cluster = stores.start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let tail = bob.tail();
     let lines: Vec<String> = (1..=3000).map(|n| format!("line {n}")).collect();

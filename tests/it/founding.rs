@@ -190,7 +190,8 @@ fn the_id_that_comes_with_the_keys_can_be_in_nodes_conf_at_the_first_start() {
 fn healthy_data_stay_where_they_are_with_rejoin() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["before the cut"]);
     cluster.same_state();

@@ -32,7 +32,8 @@ fn a_full_disk_keeps_messages_waiting_and_nothing_else() {
     mount(&data, 24);
     cluster.up(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let lines: Vec<_> = (1..=3000).map(|n| format!("{n} {}", "z".repeat(8000))).collect();
     let sending = alice.start_sending("bob", &lines);
@@ -81,7 +82,8 @@ fn a_leader_with_a_full_disk_leaves_it_to_one_with_room() {
     let other = wait_until(SOON, "another server leads", || {
         cluster.agreed().filter(|leader| leader.node_id != full)
     });
-    let (alice, to) = (cluster.person("alice"), full.to_string());
+    let alice = cluster.person("alice");
+    let to = full.to_string();
     alice.send("alice", &["this goes on"]);
     let why = cluster.fails(5, &["leader", "transfer", &to]);
     assert!(why.contains("nearly full"), "{why}");

@@ -32,7 +32,8 @@ fn trust(of: &Cluster, other: &Cluster) {
 }
 
 fn linked(west_servers: u32, east_servers: u32) -> (Cluster, Cluster) {
-    let (west, east) = (named("west", west_servers), named("east", east_servers));
+    let west = named("west", west_servers);
+    let east = named("east", east_servers);
     trust(&west, &east);
     trust(&east, &west);
     wait_until(SOON, "the links are up", || {
@@ -50,7 +51,8 @@ fn at(person: &Person, server: std::net::SocketAddr) -> Person {
 #[test]
 fn a_device_resumes_as_a_guest_and_again_at_home() {
     let (west, east) = linked(1, 1);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    let alice = east.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     alice.send("bob", &["one", "two"]);
@@ -91,7 +93,8 @@ fn a_first_login_must_be_at_the_home_cluster() {
 
 #[test]
 fn relaying_needs_the_consent_of_both_operators() {
-    let (west, east) = (named("west", 1), named("east", 1));
+    let west = named("west", 1);
+    let east = named("east", 1);
     let bob = east.person("bob");
     bob.register();
     let guest = at(&bob, west.address(1));
@@ -131,7 +134,8 @@ fn quit(mut terminal: Terminal) {
 #[test]
 fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
     let (west, mut east) = linked(1, 1);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    let alice = east.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     alice.send("bob", &["before"]);
@@ -167,7 +171,8 @@ fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
 #[test]
 fn a_guest_goes_to_another_server_when_theirs_dies() {
     let (mut west, east) = linked(3, 1);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    let alice = east.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     // A server that has not applied the trust yet would refuse the guest.
@@ -193,7 +198,8 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
 #[test]
 fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
     let (west, mut east) = linked(1, 3);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    let alice = east.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     let tail = at(&bob, west.address(1)).tail();
@@ -210,7 +216,8 @@ fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
 #[test]
 fn a_script_waits_for_home_and_says_why() {
     let (west, mut east) = linked(1, 1);
-    let (alice, bob) = (east.person("alice"), east.person("bob"));
+    let alice = east.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     east.kill_all();
@@ -269,7 +276,8 @@ fn finds(all: &[u8], part: &[u8]) -> bool {
 fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     let (west, east) = linked(1, 1);
     // Three letters would now and then be found in the ciphertext by chance.
-    let (alice, bob) = (east.person("alice"), east.person("bobby"));
+    let alice = east.person("alice");
+    let bob = east.person("bobby");
     alice.register();
     bob.register();
     alice.send("bobby", &["come home soon"]);
@@ -336,7 +344,8 @@ fn visited(west: &Cluster, certificate: &DeviceCertificate, signature: &Bytes) -
     let mut raw = Raw::open(west.address(1), certificate.device);
     raw.send(&hello(Purpose::Visit, None));
     raw.until("it greets", |message| matches!(message, ServerMsg::Welcome(_)).then_some(()));
-    let (certificate, signature) = (certificate.clone(), signature.clone());
+    let certificate = certificate.clone();
+    let signature = signature.clone();
     raw.send(&ClientMsg::Visit { certificate, signature });
     raw.until("it answers", |message| match message {
         ServerMsg::Refused { refusal, .. } => Some(refusal),

@@ -104,7 +104,8 @@ fn misses_nothing<C: IrcClient>() {
         cluster.node(id).start(&["--irc", &address]);
     }
     create_ops(&cluster);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.send("#ops", &[]);
     bob.register();
     let bob = bob.known();
@@ -112,8 +113,9 @@ fn misses_nothing<C: IrcClient>() {
     add.args(["irc", "add", "laptop"]).args(bob.chat(&["--json"]).get_args().skip(1));
     let (out, err) = texts(&add.output().unwrap());
     let added: Value = serde_json::from_str(&out).expect(&err);
-    let (reading, home, leader) =
-        (alice.tail(), cluster.home().join("irc"), cluster.leader().node_id);
+    let reading = alice.tail();
+    let home = cluster.home().join("irc");
+    let leader = cluster.leader().node_id;
     let from_bob = |texts: &[&str]| {
         wait_until(SOON, &format!("alice has {texts:?}"), || {
             let said = reading.said().into_iter().filter(|said| said.from == "bob");

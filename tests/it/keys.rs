@@ -78,11 +78,12 @@ fn certificate(cluster: &Cluster, made: SystemTime, days: u64) -> String {
 fn a_running_server_keeps_its_certificate_when_a_useless_one_comes() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
-    let (dir, now) = (cluster.home().join("keys"), SystemTime::now());
+    let dir = cluster.home().join("keys");
+    let now = SystemTime::now();
     let file = tls::node_file(&dir, 1);
     let good = fs::read_to_string(&file).unwrap();
-    let (old, early) =
-        (certificate(&cluster, now - 9 * DAY, 3), certificate(&cluster, now + 9 * DAY, 3));
+    let old = certificate(&cluster, now - 9 * DAY, 3);
+    let early = certificate(&cluster, now + 9 * DAY, 3);
     fs::rename(dir.join("cluster.key"), cluster.home().join("safe")).unwrap();
     for (useless, why) in [(old, "expired on"), (early, "begins on")] {
         fs::write(&file, &useless).unwrap();

@@ -43,7 +43,8 @@ fn numbered(prefix: &str, count: usize) -> Vec<String> {
 
 fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
     let (west, east) = linked(stores);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let hears_b = bob.tail();
     let sent = alice.send("bob@east", &["hello bob", "how is the east?"]);
@@ -70,7 +71,8 @@ fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
 
 fn read_markers_cross_the_link(stores: Stores) {
     let (west, east) = linked(stores);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     alice.send("bob@east", &["first"]);
     let mut at_alice = alice.screen();
@@ -86,12 +88,15 @@ fn read_markers_cross_the_link(stores: Stores) {
 #[test]
 fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
     let (mut west, mut east) = linked(Stores::Embedded);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     alice.register();
-    let (hears_a, hears_b) = (alice.tail(), bob.tail());
+    let hears_a = alice.tail();
+    let hears_b = bob.tail();
     let count = usual_or_long(3_000, 100_000);
-    let (there, back) = (numbered("there", count), numbered("back", count / 10));
+    let there = numbered("there", count);
+    let back = numbered("back", count / 10);
     let sends_a = alice.start_sending("bob@east", &there);
     let sends_b = bob.start_sending("alice@west", &back);
     for round in 1..=2 {
@@ -125,7 +130,8 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
 /// How far each cluster has read the other's messages is stored in its own log.
 fn both_clusters_resume_after_a_power_loss(stores: Stores) {
     let (mut west, mut east) = linked(stores);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let tail = bob.tail();
     alice.send("bob@east", &["before"]);
@@ -154,7 +160,8 @@ fn a_cut_or_black_holed_link_reconnects() {
     let line = TcpProxy::start(west.address(1));
     east.trusts(line.address(), &west.fingerprint());
     trust(&west, &east);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let tail = bob.tail();
     let mut want = Vec::new();
@@ -222,7 +229,8 @@ fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
     let east = Cluster::setup().named("east").start(1);
     west.leader();
     east.leader();
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     alice.register();
     bob.register();
     for round in 0..9 {
@@ -235,7 +243,8 @@ fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
     }
     trust(&west, &east);
     trust(&east, &west);
-    let (hears_a, hears_b) = (alice.tail(), bob.tail());
+    let hears_a = alice.tail();
+    let hears_b = bob.tail();
     alice.send("bob@east", &["there"]);
     bob.send("alice@west", &["back"]);
     for (tail, from, text) in [(hears_b, "alice@west", "there"), (hears_a, "bob@east", "back")] {
@@ -255,7 +264,8 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
     trust(&west, &east);
     trust(&east, &west);
     let mut west = west;
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let tail = bob.tail();
     alice.send("bob@east", &["one", "two"]);
@@ -304,16 +314,20 @@ fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
         let output = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
         output.status.success().then_some(())
     });
-    let (alice, carol) = (west.person("alice"), west.person("carol"));
-    let (bob, dave) = (east.person("bob"), east.person("dave"));
+    let alice = west.person("alice");
+    let carol = west.person("carol");
+    let bob = east.person("bob");
+    let dave = east.person("dave");
     alice.send("#ops", &[]);
     carol.send("#ops", &[]);
     wait_until(SOON, "bob joins", || {
         bob.run(&["--send", "#ops@west"], &[]).status.success().then_some(())
     });
     dave.send("#ops@west", &[]);
-    let (at_home, away) = (carol.tail(), dave.tail());
-    let (mut from_west, mut from_east) = (Vec::new(), Vec::new());
+    let at_home = carol.tail();
+    let away = dave.tail();
+    let mut from_west = Vec::new();
+    let mut from_east = Vec::new();
     for (round, flow) in [Flow::Cut, Flow::Swallow, Flow::Cut].into_iter().enumerate() {
         let heard = [&at_home, &away].map(|tail| tail.said().len());
         let there = numbered(&format!("west {round}:"), 200);
@@ -336,7 +350,8 @@ fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
         at_home.wait_for(count, SOON);
         away.wait_for(count, SOON);
     }
-    let (at_home, away) = (at_home.end(), away.end());
+    let at_home = at_home.end();
+    let away = away.end();
     assert_eq!(texts(&at_home, "alice"), from_west, "once and in order");
     assert_eq!(texts(&at_home, "bob@east"), from_east, "once and in order");
     let order = |said: &[PrintedMessage]| -> Vec<(String, String)> {

@@ -27,7 +27,8 @@ fn west_and_east() -> (Cluster, Cluster) {
 #[test]
 fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
     let (west, mut east) = west_and_east();
-    let (at, key) = (east.address(1).to_string(), east.fingerprint());
+    let at = east.address(1).to_string();
+    let key = east.fingerprint();
     let none = west.done(&["link", "list"]);
     assert!(none.contains("no other cluster"), "{none}");
     // Without a terminal, nobody can compare the key.
@@ -47,7 +48,8 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
         let why = link["why"].as_str()?;
         (link["state"] == "down" && why.contains("does not trust yours")).then_some(())
     });
-    let (at, key) = (west.address(1).to_string(), west.fingerprint());
+    let at = west.address(1).to_string();
+    let key = west.fingerprint();
     east.done(&["link", "trust", &at, "--fingerprint", &key, "--as", "home"]);
     wait_until(SOON, "the links are up", || {
         let both = [west.link("east")?, east.link("home")?];
@@ -78,7 +80,8 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
 #[test]
 fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
     let (west, east) = west_and_east();
-    let (at, key) = (east.address(1).to_string(), east.fingerprint());
+    let at = east.address(1).to_string();
+    let key = east.fingerprint();
     west.done(&["link", "trust", &at, "--fingerprint", &key]);
     west.done(&["link", "distrust", "east"]);
     assert_eq!(west.link("east").unwrap()["state"], "distrusted");
@@ -106,7 +109,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
         cluster.leader();
     }
     let trust = |code, of: &Cluster, more: &[&str]| {
-        let (at, key) = (of.address(1).to_string(), of.fingerprint());
+        let at = of.address(1).to_string();
+        let key = of.fingerprint();
         let words = [&["link", "trust", &at, "--fingerprint", &key], more].concat();
         west.fails(code, &words)
     };
@@ -121,7 +125,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
         assert!(said.contains(why) && said.contains("--as"), "{said}");
     }
     trust(0, &other, &["--as", "far-east"]);
-    let (near, far) = (west.link("east").unwrap(), west.link("far-east").unwrap());
+    let near = west.link("east").unwrap();
+    let far = west.link("far-east").unwrap();
     assert_eq!((&near["announced"], &far["announced"]), (&"east".into(), &"east".into()));
     assert_ne!(near["fingerprint"], far["fingerprint"]);
     // Another name for a cluster that is already trusted.
@@ -271,7 +276,8 @@ fn a_user_names_one_of_several_clusters_and_it_becomes_the_default() {
 #[test]
 fn on_a_terminal_a_person_compares_the_key_and_says_yes() {
     let (west, east) = west_and_east();
-    let (at, conf) = (east.address(1).to_string(), west.conf());
+    let at = east.address(1).to_string();
+    let conf = west.conf();
     let conf = conf.to_str().unwrap();
     for answer in ["no", "yes"] {
         let words = ["link", "trust", &at, "--nodes", conf];

@@ -37,7 +37,8 @@ fn entries(bytes: &[u8]) -> Vec<Range<usize>> {
         let whole = fits && number(sum + 4)? == crc32fast::hash(&bytes[at..sum]);
         whole.then_some(at..sum + 8)
     };
-    let (mut all, mut at) = (Vec::<Range<usize>>::new(), 0);
+    let mut all = Vec::<Range<usize>>::new();
+    let mut at = 0;
     while at < bytes.len() {
         let found = entry(at);
         at = found.as_ref().map_or(at + 1, |range| range.end);
@@ -83,7 +84,8 @@ const CHANGES: [(&str, Outcome, Change); 17] = [
 fn change(file: &Path, change: Change) {
     let mut bytes = fs::read(file).unwrap();
     let entries = entries(&bytes);
-    let (middle, last) = (entries[entries.len() / 2].clone(), entries[entries.len() - 1].clone());
+    let middle = entries[entries.len() / 2].clone();
+    let last = entries[entries.len() - 1].clone();
     change(&mut bytes, middle, last);
     fs::write(file, bytes).unwrap();
 }
@@ -163,7 +165,8 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
         fs::remove_dir_all(&data).unwrap();
         copy(&kept, &data);
         damage(&data);
-        let (sent, log) = (cluster.paths().frames_of(victim), cluster.node(victim).wrote("log"));
+        let sent = cluster.paths().frames_of(victim);
+        let log = cluster.node(victim).wrote("log");
         cluster.up(victim);
         if outcome == AllData {
             follows_with_everything(&mut cluster, victim, whole[0].applied, &what);

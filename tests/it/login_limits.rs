@@ -66,7 +66,8 @@ fn slow_or_silent_logins_time_out() {
     };
     let mut begun = header(limits::FRAME_BEFORE_LOGIN).to_vec();
     begun.extend([0; 200]);
-    let (short, long) = (limits::FRAME_TIME, limits::CLIENT_SILENCE);
+    let short = limits::FRAME_TIME;
+    let long = limits::CLIENT_SILENCE;
     let welcomed = Raw::connect(address, DeviceId([2; 16])).into_nonblocking();
     let ping = [0, 0, 0, 4, 0x52, 2, 8, 1];
     let begin = Instant::now();
@@ -191,7 +192,8 @@ fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
     let follower =
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
     let servers = [before.node_id, follower].map(|node_id| cluster.address(node_id));
-    let (enough, made) = (AtomicBool::new(false), AtomicUsize::new(0));
+    let enough = AtomicBool::new(false);
+    let made = AtomicUsize::new(0);
     std::thread::scope(|scope| {
         let _until_the_end = SetOnDrop(&enough);
         scope.spawn(|| drip(&cluster, &servers, &enough, &made));
@@ -225,7 +227,8 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
         let Ok(stream) = connect_from(from, to) else { continue };
         let Ok(mut raw) = Raw::over(stream, DeviceId([9; 16])) else { continue };
         raw.hello(true);
-        let (name, password) = (format!("guess{n}"), "guessed".to_owned());
+        let name = format!("guess{n}");
+        let password = "guessed".to_owned();
         if raw
             .try_send(&ClientMsg::Login(Credentials {
                 name,
@@ -258,11 +261,14 @@ fn password_guessing_blocks_no_login_and_causes_no_election() {
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
     let address = cluster.address(follower);
     cluster.person("alice").register();
-    let (enough, counts) = (AtomicBool::new(false), Default::default());
+    let enough = AtomicBool::new(false);
+    let counts = Default::default();
     std::thread::scope(|scope| {
         let _until_the_end = SetOnDrop(&enough);
         for n in 0..GUESSERS {
-            let (from, enough, counts) = (cluster.elsewhere(n % 20), &enough, &counts);
+            let from = cluster.elsewhere(n % 20);
+            let enough = &enough;
+            let counts = &counts;
             scope.spawn(move || guess(from, address, enough, counts));
         }
         let [refused, put_off] = &counts;

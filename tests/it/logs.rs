@@ -33,7 +33,8 @@ fn the_most_verbose_log_has_no_message_no_password_and_no_token() {
     let setup = Cluster::setup().variable("RUSTCHAT_LOG", "trace");
     let mut cluster = setup.variable("RUSTCHAT_LOG__DIR", "files").start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let texts = ["the reactor is at 4711", "nobody else shall read this"];
     alice.send("bob", &texts);

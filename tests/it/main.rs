@@ -14,12 +14,8 @@
     expect(dead_code, reason = "parts of it are only for tests on MongoDB")
 )]
 mod harness;
-#[cfg_attr(
-    not(feature = "mongodb"),
-    expect(dead_code, reason = "parts of it are only for tests on MongoDB")
-)]
-#[path = "../support/mod.rs"]
-mod support;
+
+use rustchat_testing as support;
 
 mod accounts;
 mod architecture;

@@ -20,7 +20,8 @@ fn the_documents_say_what_was_sent_through_the_chat() {
     let mut cluster = Stores::Mongo.start(3);
     cluster.leader();
     let begun = DateTime::now();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut sent = alice.send("bob", &["one", "zwei ✓", "\u{1b}[31mthree"]);
     let answers = bob.send("alice", &["four"]);
@@ -108,7 +109,8 @@ fn assert_plain(documents: &Documents) {
 fn unread_messages_can_be_queried() {
     let mut cluster = Stores::Mixed.start(3);
     cluster.leader();
-    let (alice, mut bob) = (cluster.person("alice"), hello(&cluster, "bob"));
+    let alice = cluster.person("alice");
+    let mut bob = hello(&cluster, "bob");
     alice.send("bob", &["one", "two", "three"]);
     let documents = Documents::of(cluster.node(1));
     let unread = |of: &str| {

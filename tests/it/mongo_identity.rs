@@ -65,7 +65,8 @@ fn founded(documents: &Documents) -> Document {
 fn a_server_resumes_on_an_empty_machine() {
     let mut cluster = Stores::Mongo.start(3);
     let leader = cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut sent = alice.send("bob", &["one", "two"]);
     cluster.same_state();
@@ -110,7 +111,8 @@ fn a_database_that_was_emptied_is_refused_and_rejoins() {
     ];
     let mut cluster = Stores::Mixed.setup().proxied().start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut sent = Vec::new();
     for (what, lose) in losses {

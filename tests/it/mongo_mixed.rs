@@ -24,7 +24,8 @@ const SOON: Duration = Duration::from_secs(20);
 fn each_kind_of_server_leads_in_turn() {
     let mut cluster = Stores::Mixed.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let tail = bob.tail();
     let mut sent = Vec::new();
@@ -51,7 +52,8 @@ fn each_kind_of_server_leads_in_turn() {
 fn snapshots_go_from_each_kind_of_server_to_the_other() {
     let mut cluster = Stores::Mixed.setup().option("--snapshot-log-bytes", SNAPSHOT).start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut sent = Vec::new();
 

@@ -23,7 +23,8 @@ fn a_client_without_an_address_finds_the_leader_on_another_host() {
     }
     let net = Network::new(&["s1", "s2", "s3", "c1"]);
     let mut all = Servers::start(&net);
-    let (dir, key) = (all.dir.path().to_owned(), all.key.clone());
+    let dir = all.dir.path().to_owned();
+    let key = all.key.clone();
     let dir = dir.as_path();
 
     // The key of an unknown cluster has to be compared by a person, once.
@@ -63,7 +64,8 @@ fn a_rogue_that_always_answers_first_gets_no_password_and_keeps_nobody_away() {
     }
     let net = Network::new(&["s1", "s2", "s3", "c1", "rogue"]);
     let all = Servers::start(&net);
-    let (dir, key) = (all.dir.path().to_owned(), all.key.clone());
+    let dir = all.dir.path().to_owned();
+    let key = all.key.clone();
     let dir = dir.as_path();
     let compared = ["--fingerprint", &key, "--register", "--send", "alice"];
     let alice = net.chat("c1", dir, "alice", &compared, "before the rogue\n");

@@ -85,7 +85,8 @@ async fn messages(events: &mut Receiver<ClientEvent>, count: usize) -> Vec<(u64,
 #[test]
 fn offline_messages_arrive_once_and_in_order() {
     let mut cluster = Cluster::start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     cluster.kill_all();
@@ -132,7 +133,8 @@ fn offline_messages_arrive_once_and_in_order() {
 #[test]
 fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     let mut cluster = Cluster::start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     let leader = cluster.leader().node_id;
@@ -176,7 +178,8 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
 #[test]
 fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
     let mut cluster = Cluster::start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     let recent = StartOptions::new().recent(true);
@@ -213,7 +216,8 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
 #[test]
 fn a_device_goes_on_where_it_was_whatever_the_others_have_read() {
     let cluster = Cluster::start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     let desk = cluster.person("alice").elsewhere("desk");
     alice.register();
     bob.register();
@@ -250,7 +254,8 @@ fn a_full_disk_refuses_what_is_written_and_nothing_else_ends() {
     }
     inside::sh("mount --make-rprivate / && ip link set lo up");
     let cluster = Cluster::start(1);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     let state = alice.state();
     std::fs::create_dir_all(&state).unwrap();
     inside::sh(&format!("mount -t tmpfs -o size=2m tmpfs {}", state.display()));

@@ -44,7 +44,8 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
 fn an_address_at_its_limit_evicts_only_its_own_connections() {
     let cluster = Cluster::setup().plain().start(1);
     let address = cluster.address(cluster.leader().node_id);
-    let (greedy, modest) = (cluster.elsewhere(0), cluster.elsewhere(1));
+    let greedy = cluster.elsewhere(0);
+    let modest = cluster.elsewhere(1);
     let device = DeviceId([2; 16]);
     let mut other = Raw::open_from(modest, address, device);
     let mut idle_clients: Vec<Raw> = (0..limits::PENDING_LOGINS_PER_ADDRESS)

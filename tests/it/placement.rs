@@ -180,6 +180,7 @@ fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
 fn even<T: Copy + Ord + Into<u64>>(spread: &BTreeMap<u32, T>) {
     let spread: BTreeMap<_, u64> =
         spread.iter().map(|(node_id, n)| (node_id, (*n).into())).collect();
-    let (low, high) = (spread.values().min().unwrap(), spread.values().max().unwrap());
+    let low = spread.values().min().unwrap();
+    let high = spread.values().max().unwrap();
     assert!(high - low <= 1, "{spread:?}");
 }

@@ -18,8 +18,8 @@ fn behind_a_gateway() -> (Cluster, Vec<Forward>) {
     let mut conf = std::fs::read_to_string(cluster.conf()).unwrap();
     let mut ways = Vec::new();
     for node_id in cluster.node_ids() {
-        let (own, told) =
-            (cluster.host(node_id), cluster.elsewhere(u8::try_from(node_id).unwrap()));
+        let own = cluster.host(node_id);
+        let told = cluster.elsewhere(u8::try_from(node_id).unwrap());
         conf = conf.replace(&format!("host = \"{own}\""), &format!("host = \"{told}\""));
         ways.push(Forward::start((told, PEER).into(), (own, PEER).into()));
     }
@@ -70,7 +70,8 @@ fn a_listener_behind_forwarded_ports_has_another_server_at_once() {
     let (mut cluster, _ways) = behind_a_gateway();
     let (ways, tunnels): (Vec<_>, Vec<_>) =
         cluster.node_ids().into_iter().map(|node_id| tunnel(&cluster, node_id)).unzip();
-    let (alice, eve) = (cluster.person("alice"), cluster.person("eve"));
+    let alice = cluster.person("alice");
+    let eve = cluster.person("eve");
     send_by(&eve, "eve", &ways, "a note");
     send_by(&alice, "eve", &ways, "before");
     let named: Vec<_> = ways.iter().map(|way| format!("--server={way}")).collect();

@@ -17,7 +17,8 @@ over_every_store! {
 fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.register();
 
@@ -65,7 +66,8 @@ fn an_acknowledged_message_is_on_the_disks_of_a_majority(stores: Stores) {
     cluster.up(1);
     cluster.up(2);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let said = alice.send("bob", &["a word for the disks"]);
     cluster.kill_all();
@@ -88,7 +90,8 @@ fn a_server_whose_log_is_gone_catches_up_by_snapshot(stores: Stores) {
     let leader = cluster.leader().node_id;
     let away = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     cluster.kill(away);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let text = "x".repeat(1000);
     let lines = vec![text.as_str(); 1000];

@@ -169,7 +169,8 @@ fn people_in_linked_clusters_see_each_other() {
 fn screens_show_who_is_there_and_who_is_writing() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["are you there?"]);
     let mut at_alice = alice.screen();

@@ -62,7 +62,8 @@ fn a_client_in_python_talks_with_ours() {
     let cluster = Cluster::start(3);
     cluster.leader();
     let descriptors = descriptors(&cluster);
-    let (alice, carol) = (cluster.person("alice"), cluster.person("carol"));
+    let alice = cluster.person("alice");
+    let carol = cluster.person("carol");
     alice.register();
 
     let sent = output(
@@ -108,7 +109,8 @@ fn the_client_in_python_lists_rooms_and_joins_one_to_write_there() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let descriptors = descriptors(&cluster);
-    let (alice, carol) = (cluster.person("alice"), cluster.person("carol"));
+    let alice = cluster.person("alice");
+    let carol = cluster.person("carol");
     alice.register();
     rooms::create(&cluster, &["ops", "--topic", "outages", "--owner", "alice"]);
     let python = |words: &[&str], input: &str| {
@@ -139,7 +141,8 @@ fn the_client_in_python_pings_while_nothing_comes() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let descriptors = descriptors(&cluster);
-    let (alice, carol) = (cluster.person("alice"), cluster.person("carol"));
+    let alice = cluster.person("alice");
+    let carol = cluster.person("carol");
     carol.register();
     // The example client with shorter intervals. It prints when it pings.
     let hasty = "import sys, rustchat_client as c\n\

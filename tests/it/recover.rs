@@ -195,7 +195,8 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
 fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     let mut cluster = stores.start(3);
     let leader = cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["one"]);
     cluster.same_state();
@@ -210,8 +211,8 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     cluster.kill(behind);
     alice.send("bob", &["two", "three"]);
     cluster.kill_all();
-    let (less, more) =
-        (plan(&mut cluster, behind, "less.plan"), plan(&mut cluster, ahead, "more.plan"));
+    let less = plan(&mut cluster, behind, "less.plan");
+    let more = plan(&mut cluster, ahead, "more.plan");
     let again = plan(&mut cluster, behind, "again.plan");
     assert_eq!(read(&less)["last"], read(&again)["last"], "a plan changes nothing");
     assert_eq!(read(&less)["id"], behind.to_string());
@@ -241,7 +242,8 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
 fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let kept = alice.send("bob", &["kept 1", "kept 2", "kept 3"]);
     assert_eq!(receives(&bob, 3), ["kept 1", "kept 2", "kept 3"]);

@@ -55,7 +55,8 @@ fn keep_one(cluster: &Cluster) {
 fn wait_for_removal(cluster: &Cluster, node_id: u32) {
     let file = cluster.home().join("fresh.backup");
     wait_until(SOON, "the store has no removed text", || {
-        let (address, out) = (cluster.admin(node_id).to_string(), file.to_str().unwrap());
+        let address = cluster.admin(node_id).to_string();
+        let out = file.to_str().unwrap();
         admin(cluster, &["backup", "create", "--node", &address, "--out", out]);
         let backup = String::from_utf8_lossy(&std::fs::read(&file).unwrap()).into_owned();
         std::fs::remove_file(&file).unwrap();
@@ -86,7 +87,8 @@ impl Tail {
 fn removed_texts_leave_no_copy_although_a_server_was_down(stores: Stores) {
     let mut cluster = stores.start(3);
     let leader = cluster.leader().node_id;
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     rooms::create(&cluster, &["ops", "--default"]);
     bob.register();
     alice.send("#ops", &["a secret plan"]);
@@ -131,7 +133,8 @@ fn released_clients_that_were_away_go_on_after_the_cut() {
 fn go_on_after_the_cut(releases: &[Release]) {
     let mut cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let old = releases.iter().enumerate().map(|(n, release)| {
         cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&release.program)
@@ -204,7 +207,8 @@ fn an_age_is_answered_in_words_and_a_terminal_asks_below_a_day() {
     assert_eq!(set("6m").trim(), "messages are kept 6 minutes");
     assert_eq!(set("1y").trim(), "messages are kept 1 year");
     assert!(set("365d").contains("nothing was changed"));
-    let (home, nodes) = (tempfile::tempdir().unwrap(), cluster.conf());
+    let home = tempfile::tempdir().unwrap();
+    let nodes = cluster.conf();
     for (answer, code, age_s) in [("\r", 5, 365 * 86_400), ("y\r", 0, 360)] {
         let words = ["retention", "set", "--age", "6m", "--nodes", nodes.to_str().unwrap()];
         let mut terminal = Terminal::run(home.path(), words);
@@ -223,7 +227,8 @@ fn a_linked_cluster_that_was_away_gets_no_removed_text() {
         one.leader();
         one.trusts(other.address(other.leader().node_id), &other.fingerprint());
     }
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     alice.send("bob@east", &["a secret in time"]);
     assert!(ends(&bob.run(&["--tail", "--count", "1"], &[]), 0).contains("in time"));
@@ -242,7 +247,8 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     let cluster = Cluster::start(1);
     cluster.leader();
     admin(&cluster, &["quota", "set", "1kB"]);
-    let (alice, long) = (cluster.person("alice"), "x".repeat(850));
+    let alice = cluster.person("alice");
+    let long = "x".repeat(850);
     let said = alice.send("alice", &[&long]);
     assert!(ends(&alice.run(&["--send", "alice"], &["more"]), 5).contains("quota"));
     assert_eq!(shown(&cluster, "quota")["cluster"]["users_near_quota"], 1);
@@ -279,7 +285,8 @@ fn a_scrub_leaves_deleted_text_in_no_file() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
     admin(&cluster, &["retention"]);
-    let (alice, data) = (cluster.person("alice"), cluster.node(1).data.clone());
+    let alice = cluster.person("alice");
+    let data = cluster.node(1).data.clone();
     // Long messages are stored in separate files. Most of this file's content is kept.
     let long = alice.send("alice", &[&format!("<<{KEY}>> {}", "x".repeat(1500))]);
     alice.send("alice", &[&"hello ".repeat(2000)]);

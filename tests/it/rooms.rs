@@ -89,7 +89,8 @@ fn log_in(
 
 /// The rooms whose names contain `search`, as this user finds them.
 fn search(raw: &mut Raw, search: &str) -> Vec<ConversationInfo> {
-    let (search, after) = (search.to_owned(), String::new());
+    let search = search.to_owned();
+    let after = String::new();
     raw.send(&ClientMsg::Rooms { request: REQUEST, search, after });
     raw.until("a list of rooms", |message| match message {
         ServerMsg::RoomList { request: REQUEST, rooms, .. } => Some(rooms),
@@ -141,7 +142,8 @@ fn texts(run: &Run) -> impl Iterator<Item = (u64, String)> {
 /// Reads until `count` texts of the room are known: those that are pushed, in order, and the
 /// client's own, which are acknowledged.
 fn hear(raw: &mut Raw, room: ConversationId, own: &[String], count: usize) -> Vec<(u64, String)> {
-    let (mut heard, mut last) = (BTreeMap::new(), 0);
+    let mut heard = BTreeMap::new();
+    let mut last = 0;
     while heard.len() < count {
         match raw.receive() {
             ServerMsg::Push { runs, .. } => {
@@ -201,7 +203,8 @@ fn people_on_three_servers_see_one_order(stores: Stores) {
 fn messages_sent_while_leaders_die_appear_once_in_the_room(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     create(&cluster, &["ops"]);
     bob.send("#ops", &[]);
     let tail = bob.tail();
@@ -238,7 +241,8 @@ fn unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_re
 ) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);
     bob.send("#ops", &[]);
@@ -263,7 +267,8 @@ fn unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_re
     expect(&cluster, (5, 3));
     // Bob reads up to the second mention on one device.
     let (mut phone, rooms) = log_in(&cluster, 1, 20, "bob");
-    let (conversation, read) = (rooms["ops"].id, last[0].seq);
+    let conversation = rooms["ops"].id;
+    let read = last[0].seq;
     phone.send(&ClientMsg::Mark(vec![MarkEntry {
         conversation,
         user: None,
@@ -452,7 +457,8 @@ fn a_command_that_changes_nothing_in_a_room_says_so() {
         "rooms unarchive ops",
     ] {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let (first, again) = (cluster.done(&words), cluster.done(&words));
+        let first = cluster.done(&words);
+        let again = cluster.done(&words);
         assert!(!first.contains("nothing was changed"), "{line}: {first}");
         assert!(again.contains("nothing was changed"), "{line}: {again}");
     }
@@ -464,7 +470,8 @@ fn a_command_that_changes_nothing_in_a_room_says_so() {
 fn an_older_client_is_told_of_no_room() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);
     bob.send("#ops", &["before"]);

@@ -19,7 +19,8 @@ fn lines(output: &std::process::Output) -> Vec<Value> {
 fn lines_name_the_room_and_only_json_has_its_changes() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);
     bob.send("#Ops", &[]);
@@ -46,7 +47,8 @@ fn lines_name_the_room_and_only_json_has_its_changes() {
 fn offline_messages_reach_the_room_later() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     create(&cluster, &["ops"]);
     bob.send("#ops", &[]);
     cluster.kill_all();
@@ -66,7 +68,8 @@ fn offline_messages_reach_the_room_later() {
 fn a_reader_gets_everything_unread_however_much_it_is() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     create(&cluster, &["ops"]);
     bob.send("#ops", &[]);
     let lines: Vec<_> = (1..=3 * limits::ROOM_BACKLOG).map(|n| format!("line {n}")).collect();
@@ -79,7 +82,8 @@ fn a_reader_gets_everything_unread_however_much_it_is() {
 fn a_reader_joins_the_room_and_ends_when_it_is_removed() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bot) = (cluster.person("alice"), cluster.person("bot"));
+    let alice = cluster.person("alice");
+    let bot = cluster.person("bot");
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);
     let output = std::thread::scope(|scope| {
@@ -113,7 +117,8 @@ fn operators_create_change_and_archive_rooms() {
     let cluster = Cluster::start(3);
     // A list shows only what its server has applied, so the first server must take every command.
     cluster.healthy();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     create(&cluster, &["ops", "--topic", "outages and deploys", "--owner", "alice"]);
     let room = listed(&cluster, "#ops");

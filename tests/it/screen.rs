@@ -27,7 +27,8 @@ fn line(terminal: &Terminal, text: &str) -> String {
 fn two_people_see_a_message_change_state_and_the_leader_change() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut at_alice = alice.screen();
     at_alice.wait_for(SOON, &format!("▸ n{} t", leader.node_id));
@@ -62,7 +63,8 @@ fn two_people_see_a_message_change_state_and_the_leader_change() {
 fn hostile_text_shows_and_does_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["\u{1b}[2J\u{1b}[1;1Hgone \u{9b}31m user\u{202e}gpj.exe\u{7}", "after"]);
     let mut screen = alice.screen();
@@ -79,7 +81,8 @@ fn hostile_text_shows_and_does_nothing() {
 fn a_new_device_pages_back_through_five_thousand() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     let sent: Vec<String> = (1..=5_000).map(|n| format!("message {n}.")).collect();
     bob.send("alice", &sent.iter().map(String::as_str).collect::<Vec<_>>());
@@ -149,7 +152,8 @@ fn a_wrong_password_leaves_a_clean_terminal_and_a_reason() {
 fn nothing_that_a_terminal_does_ends_the_chat() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     let mut screen = alice.screen();
     screen.wait_for(SOON, "alice@n1");
@@ -173,7 +177,8 @@ fn nothing_that_a_terminal_does_ends_the_chat() {
 fn an_idle_screen_writes_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["👩\u{200d}🚀 नमस्ते दुनिया"]);
     let mut screen = alice.screen();
@@ -193,7 +198,8 @@ fn an_idle_screen_writes_nothing() {
 fn drafts_survive_a_kill() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["hello"]);
     let mut screen = alice.screen();
@@ -222,8 +228,9 @@ fn drafts_survive_a_kill() {
 fn messages_written_without_a_majority_arrive_once() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
-    let (alice, bob, carol) =
-        (cluster.person("alice"), cluster.person("bob"), cluster.person("carol"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    let carol = cluster.person("carol");
     for person in [&alice, &bob, &carol] {
         person.register();
     }
@@ -271,7 +278,8 @@ fn messages_written_without_a_majority_arrive_once() {
 fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["copy **me**"]);
     let script = alice.home().join("editor.sh");
@@ -307,7 +315,8 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
 fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["which disk is full?", "no hurry"]);
     let mut screen = alice.screen();
@@ -347,7 +356,8 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
 fn a_message_shows_the_changes_that_were_made_many_pages_later(stores: Stores) {
     let cluster = stores.start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     let id = bob.send("alice", &["at 14:00"]).remove(0).id;
     bob.send("alice", &["between"; 300]);

@@ -103,10 +103,12 @@ fn an_export_tells_what_people_and_servers_did() {
 fn searches_and_exports_know_edits_and_deletions() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let said = alice.send("bob", &["the dsk is full", "the disk of db3"]);
-    let (dsk, db3) = (said[0].id.as_str(), said[1].id.as_str());
+    let dsk = said[0].id.as_str();
+    let db3 = said[1].id.as_str();
     change(&alice, "bob", &["--edit", dsk], &["the disk is full"]);
     change(&alice, "bob", &["--delete", db3], &[]);
     change(&bob, "alice", &["--reply-to", dsk], &["which disk?"]);
@@ -127,7 +129,8 @@ fn searches_and_exports_know_edits_and_deletions() {
 fn the_screen_jumps_to_what_it_finds() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.send("alice", &["the disk is full", "never mind"]);
     let mut screen = alice.screen();

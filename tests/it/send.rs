@@ -19,7 +19,8 @@ const SOON: Duration = Duration::from_secs(15);
 fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let mut command = alice.chat(&["--send", "bob", "--json"]);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -56,7 +57,8 @@ fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
 fn an_odd_byte_and_a_long_line_change_that_line_alone() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let output = alice.run(&["--send", "nobody"], &["hello?"]);
     assert_eq!(output.status.code(), Some(64));
@@ -157,7 +159,8 @@ fn a_wrong_password_is_told_at_once_whatever_the_time_limit() {
 fn processes_of_one_user_on_one_machine_do_not_disturb_each_other(stores: Stores) {
     let cluster = stores.start(3);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.register();
     let lines = |by: char| (1..=200).map(|n| format!("{by} {n}")).collect::<Vec<_>>();
@@ -178,7 +181,8 @@ fn processes_of_one_user_on_one_machine_do_not_disturb_each_other(stores: Stores
 fn a_person_reads_lines_that_cannot_act_on_the_terminal_and_a_closed_pipe_is_no_failure() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["\u{1b}]52;c;eA==\u{7}\u{1b}[2Jhello \u{202e}evil"]);
     let mut command = bob.chat(&["--tail", "alice"]);
@@ -197,7 +201,8 @@ fn a_person_reads_lines_that_cannot_act_on_the_terminal_and_a_closed_pipe_is_no_
 fn a_tail_ends_after_as_many_messages_as_were_wanted() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["one", "two", "three"]);
     for wanted in [&["one"][..], &["two", "three"]] {
@@ -213,7 +218,8 @@ fn a_tail_ends_after_as_many_messages_as_were_wanted() {
 fn an_output_that_is_full_is_named_once_and_one_that_is_closed_is_no_failure() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["unread"]);
     let mut commands = vec![bob.chat(&["--tail"])];
@@ -240,7 +246,8 @@ fn an_output_that_is_full_is_named_once_and_one_that_is_closed_is_no_failure() {
 fn a_reader_of_everything_goes_on_where_it_stopped() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, desk) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let desk = cluster.person("bob");
     let phone = cluster.person("bob").elsewhere("phone");
     desk.register();
     let everything = |count: &str| {

@@ -78,8 +78,8 @@ fn the_documentation_and_the_example_have_every_key() {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/rustchat.toml");
     let sources = Sources { file: Some(example), ..Sources::default() };
     sources.load().unwrap_or_else(|wrong| panic!("{wrong:?}"));
-    let (example, docs) =
-        (include_str!("../../assets/rustchat.toml"), include_str!("../../docs/configuration.md"));
+    let example = include_str!("../../assets/rustchat.toml");
+    let docs = include_str!("../../docs/configuration.md");
     for key in KEYS {
         let name = key.rsplit('.').next().unwrap();
         let lines = || example.lines().map(|line| line.trim_start_matches("# "));

@@ -42,8 +42,8 @@ fn a_stream_over_slow_disks_arrives_once_and_shares_its_syncs() {
     for (node_id, before) in before {
         let n = syncs_of(node_id) - before;
         assert!(0 < n && n * PER_SYNC < MESSAGES, "{n} syncs of server {node_id}");
-        let (fast, all) =
-            (syncs_within(&cluster, node_id, "0.004"), syncs_within(&cluster, node_id, "+Inf"));
+        let fast = syncs_within(&cluster, node_id, "0.004");
+        let all = syncs_within(&cluster, node_id, "+Inf");
         assert!(fast == 0 && all > 0, "{fast} of {all} syncs of server {node_id} were not slowed");
     }
     let syncs: Vec<_> = report["fsyncs"].as_array().unwrap().iter().map(Value::as_u64).collect();

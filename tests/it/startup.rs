@@ -74,7 +74,8 @@ fn names_and_addresses_may_come_later() {
     let home = home.path();
     let manager = UnixDatagram::bind(home.join("notify")).unwrap();
     manager.set_nonblocking(true).unwrap();
-    let (hosts, resolver) = (home.join("hosts"), home.join("resolv.conf"));
+    let hosts = home.join("hosts");
+    let resolver = home.join("resolv.conf");
     fs::write(&hosts, "127.0.0.1 localhost\n").unwrap();
     // No name server answers there.
     fs::write(&resolver, "nameserver 127.0.0.1\n").unwrap();
@@ -141,7 +142,8 @@ fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
     cluster.signal(1, "TERM");
     assert!(cluster.node(1).ended(SOON).success());
 
-    let (keys, away) = (cluster.home().join("keys"), cluster.home().join("away"));
+    let keys = cluster.home().join("keys");
+    let away = cluster.home().join("away");
     fs::rename(&keys, &away).unwrap();
     let conf = fs::read_to_string(cluster.conf()).unwrap();
     let two = conf.split("[[node]]").nth(1).unwrap().replace("id = 1", "id = 2");

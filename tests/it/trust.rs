@@ -22,7 +22,8 @@ fn other_keys(dir: &Path) {
 fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, keys) = (cluster.person("alice"), cluster.home().join("keys"));
+    let alice = cluster.person("alice");
+    let keys = cluster.home().join("keys");
     alice.send("alice", &["before"]);
     let first = tls::authority_of(&keys).unwrap().to_string();
     let known = std::fs::read_to_string(alice.state().join("clusters.json")).unwrap();
@@ -58,7 +59,8 @@ fn plain_and_tls_peers_refuse_each_other() {
     let encrypted = Cluster::start(1);
     plain.leader();
     encrypted.leader();
-    let (bob, eve) = (encrypted.person("bob"), plain.person("eve"));
+    let bob = encrypted.person("bob");
+    let eve = plain.person("eve");
     let to = plain.address(1).to_string();
     // Commands that wait for a server would keep waiting. `status` asks once, and says why.
     let said = encrypted.fails(3, &["status", "--node", &to, "--json"]);
@@ -100,7 +102,8 @@ fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
     cluster.up(3);
     cluster.leader_among(&[2, 3]);
     let text = std::fs::read_to_string(cluster.conf()).unwrap();
-    let (two, three) = (cluster.host(2).to_string(), cluster.host(3).to_string());
+    let two = cluster.host(2).to_string();
+    let three = cluster.host(3).to_string();
     let text = text.replace(&two, "TWO").replace(&three, &two).replace("TWO", &three);
     std::fs::write(cluster.conf(), text).unwrap();
     cluster.up(1);
@@ -144,7 +147,8 @@ fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
 #[test]
 fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
     let mut cluster = Cluster::of(3);
-    let (keys, now) = (cluster.home().join("keys"), SystemTime::now());
+    let keys = cluster.home().join("keys");
+    let now = SystemTime::now();
     // A certificate of the same authority, valid for nine days.
     let part = |name: &str| {
         let text = std::fs::read_to_string(keys.join(name)).unwrap();
@@ -181,12 +185,14 @@ fn pem_contents(text: &str) -> Vec<u8> {
 
 #[test]
 fn an_impostor_with_a_known_name_is_sent_nothing() {
-    let (cluster, other) = (Cluster::start(1), Cluster::start(1));
+    let cluster = Cluster::start(1);
+    let other = Cluster::start(1);
     let plain = Cluster::setup().plain().start(1);
     for cluster in [&cluster, &other, &plain] {
         cluster.leader();
     }
-    let (alice, bob) = (cluster.person("alice"), other.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = other.person("bob");
     alice.send("alice", &["known from now on"]);
     let key = tls::authority_of(&cluster.home().join("keys")).unwrap().to_string();
     let state = alice.state();

@@ -121,7 +121,8 @@ fn a_message_to_a_disabled_user_is_stored_with_a_warning() {
 
 fn a_deleted_user_leaves_name_and_room_and_by_choice_no_text(stores: Stores) {
     let (cluster, alice) = team(stores, if stores == Stores::Embedded { 3 } else { 1 });
-    let (bob, carol) = (cluster.person("bob"), cluster.person("carol"));
+    let bob = cluster.person("bob");
+    let carol = cluster.person("carol");
     bob.send("#ops", &["of bob"]);
     carol.send("bob", &["of carol"]);
     alice.send("#ops", &["secret one", "secret two"]);

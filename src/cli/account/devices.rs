@@ -2,10 +2,10 @@
 
 use super::args::DevicesArgs;
 use super::{log_in, print_line};
+use crate::cli::chat_session::rfc3339;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::talk::rfc3339;
-use crate::client::DeviceInfo;
+use rustchat_client::DeviceInfo;
 use serde_json::{Value, json};
 
 /// Number of digits of a device ID that are shown.
@@ -75,7 +75,8 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
             (_, true) => "revoked",
             _ => "",
         };
-        let (added, seen) = (at(device.added_at_ms), at(device.seen_at_ms));
+        let added = at(device.added_at_ms);
+        let seen = at(device.seen_at_ms);
         let line = format!("{:<14}{added:<26}{seen:<26}{state}", short(device));
         print_line(line.trim_end())?;
     }
@@ -100,7 +101,7 @@ pub(super) fn at(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::ids::DeviceId;
+    use rustchat_chat::ids::DeviceId;
 
     #[test]
     fn the_beginning_of_an_id_is_enough_where_it_means_one_device() {

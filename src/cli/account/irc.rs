@@ -4,13 +4,13 @@ use super::args::IrcCommand;
 use super::devices::{at, row, short};
 use super::irc_settings::Settings;
 use super::{log_in, print_line};
-use crate::chat::refusal::Refusal;
-use crate::chat::tokens::LABEL_BYTES;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::Client;
-use crate::irc::token::DeviceToken;
-use crate::wire::message::NewToken;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::tokens::LABEL_BYTES;
+use rustchat_client::Client;
+use rustchat_gateways::irc::token::DeviceToken;
+use rustchat_wire::message::NewToken;
 use serde_json::{Value, json};
 
 /// The result of a subcommand, as text and as JSON.
@@ -52,7 +52,8 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printe
         return Err(Failure::usage(why));
     }
     let token = DeviceToken::new(rand::random(), rand::random());
-    let (device, token_hash) = (token.device, *blake3::hash(&token.secret).as_bytes());
+    let device = token.device;
+    let token_hash = *blake3::hash(&token.secret).as_bytes();
     client.add_token(NewToken { device, token_hash, label: name.to_owned(), no_replay }).await?;
     let settings = Settings { access: &access, user, token: &token.text() };
     let document = json!({
@@ -71,13 +72,15 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printe
 }
 
 async fn list(client: &Client) -> Printed {
-    let (mut tokens, devices) = (client.irc_access().await?.tokens, client.devices().await?);
+    let mut tokens = client.irc_access().await?.tokens;
+    let devices = client.devices().await?;
     tokens.sort_by(|a, b| a.1.cmp(&b.1));
     let mut text = format!("{:<14}{:<26}{:<26}NAME", "DEVICE", "ADDED", "LAST LOGIN");
     let mut rows = Vec::new();
     for (id, name) in tokens {
         let Some(device) = devices.iter().find(|device| device.id == id) else { continue };
-        let (added, seen) = (at(device.added_at_ms), at(device.seen_at_ms));
+        let added = at(device.added_at_ms);
+        let seen = at(device.seen_at_ms);
         text += &format!("\n{:<14}{added:<26}{seen:<26}{name}", short(device));
         let mut row = row(device);
         row["name"] = name.into();

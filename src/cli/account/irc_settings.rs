@@ -1,6 +1,6 @@
 //! The settings for common IRC clients, ready to paste.
 
-use crate::wire::message::{IrcAccess, place};
+use rustchat_wire::message::{IrcAccess, place};
 
 const PINNED: &str = "This server shows its own certificate. The settings pin it, and stop working \
 when it is renewed.\nHalloy and Goguma need a public one: an administrator can set tls_cert and tls_key.";

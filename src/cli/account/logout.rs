@@ -4,8 +4,8 @@ use super::args::LogoutArgs;
 use super::{log_in_once, print_line};
 use crate::cli::connect::{client_config, state_dir};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::ClientError;
-use crate::client::device::{Device, Found};
+use rustchat_client::ClientError;
+use rustchat_client::device::{Device, Found};
 
 /// Revokes the user's devices on this machine and deletes their data.
 ///
@@ -16,7 +16,8 @@ pub(crate) async fn logout(args: &LogoutArgs) -> Outcome {
     // Use only the token: logging out must not create a new login.
     config.account.password = None;
     config.account.register = false;
-    let (state, name) = (state_dir(&args.connect)?, config.account.name.clone());
+    let state = state_dir(&args.connect)?;
+    let name = config.account.name.clone();
     let found = Device::look(&state, &name)?;
     check_removable(&found, args.force, &name)?;
     if found.is_empty() {
@@ -63,9 +64,9 @@ fn check_removable(found: &[Found], force: bool, name: &str) -> Result<(), Failu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::command::Target;
-    use crate::chat::ids::ConversationId;
-    use crate::chat::message::Body;
+    use rustchat_chat::command::Target;
+    use rustchat_chat::ids::ConversationId;
+    use rustchat_chat::message::Body;
 
     #[test]
     fn a_device_that_is_in_use_or_has_unsent_messages_stays() {

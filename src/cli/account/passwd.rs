@@ -2,10 +2,10 @@
 
 use super::args::PasswdArgs;
 use super::{log_in, print_line};
-use crate::chat::refusal::Refusal;
 use crate::cli::connect::{ask, client_config, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::{ClientError, NewPassword};
+use rustchat_chat::refusal::Refusal;
+use rustchat_client::{ClientError, NewPassword};
 
 /// Changes the password, and logs the other devices out unless `--keep-devices` is given.
 ///

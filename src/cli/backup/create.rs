@@ -11,9 +11,10 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::owner::KeepOwner;
 use crate::cli::place::{self, refused};
 use crate::cli::wait_for;
-use crate::server::backup::{of_stopped, up_to_poison};
-use crate::store::check::{self, DataLocation};
-use crate::store::{Store, embedded, mongo};
+use rustchat_server::backup::{of_stopped, up_to_poison};
+use rustchat_server::mongo;
+use rustchat_store::check::{self, DataLocation};
+use rustchat_store::{Store, embedded};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
@@ -93,7 +94,7 @@ fn stopped(args: &CreateArgs) -> Result<(DataLocation, u32), Failure> {
 
 /// The node ID in a stopped server's data, which must be undamaged.
 pub(super) fn node_id_at(place: &DataLocation) -> Result<u32, Failure> {
-    let survey = check::survey(place).map_err(refused)?;
+    let survey = rustchat_server::stopped_store::survey(place).map_err(refused)?;
     match survey.broken {
         None => Ok(survey.identity.node_id),
         Some(broken) => Err(Failure::text(Kind::Data, broken)),
@@ -149,7 +150,8 @@ async fn from_running(
     args: &CreateArgs,
     target: &mut BackupFile,
 ) -> Result<Option<Endpoint>, Failure> {
-    let (admin, nodes) = (args.node.clone(), args.nodes.clone());
+    let admin = args.node.clone();
+    let nodes = args.nodes.clone();
     let addresses = endpoints(&AdminArgs { admin, nodes, operator: args.operator.clone() }).await?;
     let mut unavailable = None;
     for address in &addresses {

@@ -32,7 +32,7 @@ pub(super) async fn fetch(
 fn refusal_failure(address: &Endpoint, status: u16, body: &[u8]) -> Failure {
     let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
     let said = document["text"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
-    let said = crate::chat::text::printable(said.trim());
+    let said = rustchat_chat::text::printable(said.trim());
     let kind = match status {
         401 | 403 => Kind::Auth,
         503 => Kind::Unavailable,

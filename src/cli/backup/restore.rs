@@ -2,23 +2,24 @@
 //! overwriting any data.
 
 use super::{open, print_line, rollback, summary, verify, warn};
-use crate::chat::link::Link;
-use crate::chat::shards::SLOTS;
-use crate::chat::state::State;
+use crate::cli::chat_session::rfc3339;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::owner::KeepOwner;
 use crate::cli::place::{DataLocationArgs, refused};
-use crate::cli::talk::rfc3339;
 use crate::cli::wait_for;
 use crate::config::StoreUrl;
-use crate::raft::NodeConfig;
-use crate::server::audit;
-use crate::server::backup::{self, Checked, NewCluster, succession};
-use crate::store::check::{self, DataLocation};
-use crate::store::{Store, StoreError, embedded, mongo};
-use crate::tls::{KeysError, authority_of};
-use crate::wire::message::ServerAddress;
+use rustchat_chat::link::Link;
+use rustchat_chat::shards::SLOTS;
+use rustchat_chat::state::State;
+use rustchat_net::tls::{KeysError, authority_of};
+use rustchat_raft::NodeConfig;
+use rustchat_server::audit;
+use rustchat_server::backup::{self, Checked, NewCluster, succession};
+use rustchat_server::mongo;
+use rustchat_store::check::{self, DataLocation};
+use rustchat_store::{Store, StoreError, embedded};
+use rustchat_wire::message::ServerAddress;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
@@ -47,7 +48,8 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
     let RestoreTarget { place, new, names_another, lists_others, keys } = target(args, how)?;
     let _owner = KeepOwner::of_data(&place);
     let old = if how.move_aside { later_state(&place, &checked) } else { None };
-    let (mut moved, mut state) = (None, State::default());
+    let mut moved = None;
+    let mut state = State::default();
     wait_for(async {
         let store = empty(&place, new.own.node_id, how.move_aside, &mut moved).await?;
         let restored = fill(file, Arc::clone(&store), new.clone()).await;
@@ -107,7 +109,7 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
 /// The state in the data that the restore replaces, if it is readable and later than the backup.
 fn later_state(place: &DataLocation, backup: &Checked) -> Option<State> {
     let read = || {
-        let survey = check::survey(place).ok()?;
+        let survey = rustchat_server::stopped_store::survey(place).ok()?;
         let is_ahead = survey.meta.cluster.to_string() == backup.head.cluster
             && survey.bounds.last.is_some_and(|last| last.index > backup.head.applied.index);
         let state = rollback::latest_state(survey);
@@ -159,7 +161,8 @@ fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget
     // Without a nodes.conf, the server creates its own keys.
     let keys = machine.keys();
     let keys = keys.filter(|dir| matches!(authority_of(dir), Err(KeysError::Missing(_))));
-    let (names_another, lists_others) = (nodes.cluster_id.is_some(), nodes.nodes.len() > 1);
+    let names_another = nodes.cluster_id.is_some();
+    let lists_others = nodes.nodes.len() > 1;
     Ok(RestoreTarget { place, new, names_another, lists_others, keys })
 }
 
@@ -216,7 +219,8 @@ fn is_empty(dir: &Path) -> Result<bool, StoreError> {
 
 /// Returns the restored state.
 async fn fill(file: &Path, store: Arc<dyn Store>, new: NewCluster) -> Result<State, Failure> {
-    let (from, to) = (open(file)?, Arc::clone(&store));
+    let from = open(file)?;
+    let to = Arc::clone(&store);
     let restored = spawn_blocking(move || backup::restore(from, to.as_ref(), &new)).await;
     restored.map_err(std::io::Error::other)??;
     let mut state = State::default();

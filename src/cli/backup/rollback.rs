@@ -1,12 +1,12 @@
 //! Says which access a restore or a recovery gives back: both return accounts, passwords and roles
 //! to an earlier state.
 
-use crate::chat::link::Trust;
-use crate::chat::note::role_word;
-use crate::chat::state::State;
-use crate::chat::write::{Device, Room, RoomMember, RoomRole, User, Write};
 use crate::cli::store::commands;
-use crate::store::check::Survey;
+use rustchat_chat::link::Trust;
+use rustchat_chat::note::role_word;
+use rustchat_chat::state::State;
+use rustchat_chat::write::{Device, Room, RoomMember, RoomRole, User, Write};
+use rustchat_store::check::Survey;
 
 /// Names in one line. `rustchat user list` has all of them.
 const NAMES: usize = 50;
@@ -74,7 +74,8 @@ pub(in crate::cli) fn regained(old: &State, restored: &State) -> Vec<String> {
 
 fn of_user(old: &State, user: &User) -> Vec<String> {
     let Some(later) = old.user(user.id).filter(|_| user.has_name()) else { return Vec::new() };
-    let (name, exists) = (&user.name, later.has_name());
+    let name = &user.name;
+    let exists = later.has_name();
     let is_enabled = exists && user.is_active() && !later.is_active();
     let has_old_password = exists && user.password_hash != later.password_hash;
     let changes = [
@@ -100,7 +101,8 @@ fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
 }
 
 fn of_room(old: &State, room: &Room) -> Option<String> {
-    let (name, later) = (room.name.as_ref()?, &old.room(room.id)?.row);
+    let name = room.name.as_ref()?;
+    let later = &old.room(room.id)?.row;
     (later.private && !room.private).then(|| format!("{name} was private, and is public again"))
 }
 
@@ -109,8 +111,10 @@ fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<Strin
     let later = old.room(member.room)?.role(member.user);
     // Anybody may join a public room.
     let is_open = !room.private && later == RoomRole::None && member.role <= RoomRole::Member;
-    let (name, user) = (room.name.as_ref()?, restored.name_of(member.user));
-    let (role, before) = (role_word(member.role), role_word(later));
+    let name = room.name.as_ref()?;
+    let user = restored.name_of(member.user);
+    let role = role_word(member.role);
+    let before = role_word(later);
     (member.role > later && !is_open)
         .then(|| format!("{user} has the role {role} in {name} again, instead of {before}"))
 }
@@ -118,10 +122,10 @@ fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-    use crate::chat::link::Link;
-    use crate::chat::name::{RoomName, UserName};
-    use crate::chat::write::{Meta, Registration, UserStatus};
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+    use rustchat_chat::link::Link;
+    use rustchat_chat::name::{RoomName, UserName};
+    use rustchat_chat::write::{Meta, Registration, UserStatus};
 
     const CLUSTER: ClusterId = ClusterId([1; 16]);
 
@@ -145,9 +149,11 @@ mod tests {
         let device = Device::without_login(DeviceId([0; 16]), id(5), 0);
         state.load(Write::Device(Device { revoked: is_later, ..device }));
         let trust = if is_later { Trust::Distrusted } else { Trust::Trusted };
-        let (cluster, alias) = (ClusterId([2; 16]), "east".to_owned());
+        let cluster = ClusterId([2; 16]);
+        let alias = "east".to_owned();
         state.load(Write::Link(Link { number: 1, cluster, alias, trust, ..Link::default() }));
-        let (room, name) = (ConversationId(1), RoomName::exact("ops").ok());
+        let room = ConversationId(1);
+        let name = RoomName::exact("ops").ok();
         state.load(Write::Room(Room { id: room, name, private: is_later, ..Room::default() }));
         for (user, later) in [(id(1), RoomRole::None), (id(5), RoomRole::Banned)] {
             let role = if is_later { later } else { RoomRole::Member };

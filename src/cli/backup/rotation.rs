@@ -33,7 +33,8 @@ pub(super) fn prune(
     new: &Path,
     keep: usize,
 ) -> Result<Vec<PathBuf>, Failure> {
-    let (mut backups, mut abandoned) = (Vec::new(), Vec::new());
+    let mut backups = Vec::new();
+    let mut abandoned = Vec::new();
     for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
         let entry = entry.map_err(|why| failed(dir, &why))?;
         let name = entry.file_name().display().to_string();

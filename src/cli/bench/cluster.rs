@@ -2,14 +2,14 @@
 //! removed afterwards.
 
 use super::args::ClusterArgs;
-use crate::client::Finding;
-use crate::client::security::Security;
-use crate::client::status::status;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
-use crate::store::NO_MONGODB;
-use crate::store::mongo::{self, DatabaseLocation};
 use anyhow::Context;
+use rustchat_client::Finding;
+use rustchat_net::security::Security;
+use rustchat_net::status::status;
+use rustchat_server::mongo::{self, DatabaseLocation};
+use rustchat_store::NO_MONGODB;
 use std::time::{Duration, Instant};
 
 /// Time limit for the first election; far more than it needs.
@@ -39,7 +39,8 @@ impl Cluster {
             }
             None => {
                 let stores = stores(&args.store, args.servers)?;
-                let (cluster, plain) = (CLUSTER.to_owned(), security.plain);
+                let cluster = CLUSTER.to_owned();
+                let plain = security.plain;
                 let layout = Layout { cluster, plain, ..Layout::default() };
                 let (servers, finding) = start(&layout, &stores, security)?;
                 Self { finding, servers: Some(servers), stores }
@@ -87,7 +88,8 @@ fn stores(store: &str, servers: u32) -> anyhow::Result<Vec<StoreUrl>> {
 async fn remove(stores: &[StoreUrl]) -> anyhow::Result<()> {
     for (node_id, store) in (1..).zip(stores) {
         if let StoreUrl::Mongo(url) = store {
-            let (url, cluster_name) = (url.clone(), CLUSTER.to_owned());
+            let url = url.clone();
+            let cluster_name = CLUSTER.to_owned();
             let place = DatabaseLocation { url, cluster_name, cluster: None, node_id };
             mongo::remove(&place).await.context("removing the servers' databases")?;
         }

@@ -22,7 +22,8 @@ pub(super) fn allow(clients: u32, option: &str) -> anyhow::Result<()> {
     if most.is_none_or(|most| most >= needed) && raise(needed) {
         return Ok(());
     }
-    let (now, most) = (now.unwrap_or(u64::MAX), most.unwrap_or(u64::MAX));
+    let now = now.unwrap_or(u64::MAX);
+    let most = most.unwrap_or(u64::MAX);
     bail!(
         "{clients} clients need {needed} open files in one process, and {now} are allowed here \
          (at most {most}): raise that with `ulimit -n {needed}`, as root with `ulimit -Hn` first, \

@@ -9,17 +9,17 @@ mod trials;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
-use crate::bench::irc::{self, IrcPlan};
-use crate::bench::rooms::{self, RoomPlan};
-use crate::bench::search::{self, SearchPlan};
-use crate::bench::{self, Bounds, Job, Plan, Verdict};
-use crate::chat::text::{printable_json, printable_lines};
-use crate::client::Finding;
-use crate::client::security::Security;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
 use args::{BenchArgs, BoundArgs, ClusterArgs, IrcArgs, JobArgs, LoadArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
+use rustchat_bench::irc::{self, IrcPlan};
+use rustchat_bench::rooms::{self, RoomPlan};
+use rustchat_bench::search::{self, SearchPlan};
+use rustchat_bench::{self as bench, Bounds, Job, Plan, Verdict};
+use rustchat_chat::text::{printable_json, printable_lines};
+use rustchat_client::Finding;
+use rustchat_net::security::Security;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
 
@@ -104,13 +104,15 @@ async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyh
 
 async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
     files::allow(args.clients, "--clients")?;
-    let (plain, stores) = (args.insecure_plain, vec![StoreUrl::Embedded; 3]);
+    let plain = args.insecure_plain;
+    let stores = vec![StoreUrl::Embedded; 3];
     let layout = Layout { cluster: CLUSTER.to_owned(), plain, irc: true, ..Layout::default() };
     let security = Security { plain, ..Security::default() };
     let (servers, finding) = cluster::start(&layout, &stores, security)?;
     cluster::wait_for_leader(&finding).await?;
     let plan = Plan { finding, ..plan(Job::Stream, STREAM, &args.load, args.window.window)? };
-    let (gateways, other) = (servers.irc.clone(), args.other.clone());
+    let gateways = servers.irc.clone();
+    let other = args.other.clone();
     let report = irc::run(&plan, &IrcPlan { gateways, clients: args.clients, other }).await?;
     show(args.load.bounds.json, &report, &report.text(), report.figures.verdict.as_ref())
 }
@@ -119,7 +121,8 @@ async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
 async fn on_cluster(place: &ClusterArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
     let cluster = Cluster::of(place).await?;
     let finding = cluster.finding.clone();
-    let (own_servers, bad_logins) = (cluster.servers.is_some(), place.bad_logins);
+    let own_servers = cluster.servers.is_some();
+    let bad_logins = place.bad_logins;
     Ok((cluster, Plan { own_servers, bad_logins, finding, ..plan }))
 }
 

@@ -1,9 +1,9 @@
 //! Arguments of the commands that manage a running cluster.
 
 use crate::cli::args::{TargetArgs, TrustArgs};
-use crate::tls::Fingerprint;
-use crate::units::duration;
 use clap::{Args, Subcommand};
+use rustchat_chat::units::duration;
+use rustchat_net::tls::Fingerprint;
 use std::path::PathBuf;
 use std::time::Duration;
 

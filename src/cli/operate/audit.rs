@@ -4,8 +4,8 @@ use super::args::AdminArgs;
 use super::http::{self, Endpoint, Error};
 use super::{AdminReply, endpoints, nobody, read};
 use crate::cli::outcome::{Failure, Kind};
-use crate::report::audit::{Page, Record};
-use crate::wire::statement::Status;
+use rustchat_report::audit::{Page, Record};
+use rustchat_wire::status::Status;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,7 +27,8 @@ impl AuditReader {
         from_ms: u64,
         timeout: Duration,
     ) -> Result<Self, Failure> {
-        let (endpoints, start) = (endpoints(&admin).await?, from_ms.saturating_mul(1000));
+        let endpoints = endpoints(&admin).await?;
+        let start = from_ms.saturating_mul(1000);
         Ok(Self { admin, endpoints, timeout, start, read: BTreeMap::new() })
     }
 
@@ -54,7 +55,8 @@ impl AuditReader {
     }
 
     async fn page(&mut self, path: &str) -> Result<Page, Failure> {
-        let (mut unreachable, mut failed) = (Vec::new(), None);
+        let mut unreachable = Vec::new();
+        let mut failed = None;
         for _ in 0..self.endpoints.len() {
             let Some(at) = self.endpoints.first() else { break };
             match http::ask_within(at, path, None, self.timeout).await {

@@ -3,13 +3,13 @@
 
 use super::args::AdminArgs;
 use super::{AdminReply, fetch, print_line, read, report, warn};
-use crate::chat::ids::DeviceId;
-use crate::chat::name::{RoomName, UserName};
-use crate::chat::text::printable_json;
 use crate::cli::outcome::{End, Outcome};
-use crate::hooks::secret::Credential;
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::text::printable_json;
+use rustchat_gateways::hooks::secret::Credential;
 use serde_json::{Value, json};
 
 const PATH: &str = "/v1/hooks";

@@ -3,9 +3,9 @@
 
 use super::login::OperatorLogin;
 use crate::cli::outcome::{Failure, Kind};
-use crate::client::admin::{Connection, next_part, read_body};
 use hyper::StatusCode;
 use hyper::body::{Bytes, Incoming};
+use rustchat_net::admin::{Connection, next_part, read_body};
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -107,7 +107,8 @@ pub(super) async fn ask_within(
     limit: Duration,
 ) -> Result<Value, Error> {
     let reply = send(at, path, body, limit).await?;
-    let (status, answer) = (reply.status, reply.bytes().await?);
+    let status = reply.status;
+    let answer = reply.bytes().await?;
     serde_json::from_slice(&answer).map_err(|_| {
         let text = match status {
             StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => format!(
@@ -126,7 +127,8 @@ pub(super) async fn ask_within(
 /// Gets a page of text.
 pub(in crate::cli) async fn page(at: &Endpoint, path: &str) -> Result<String, Error> {
     let reply = open(at, path, None).await?;
-    let (status, answer) = (reply.status, reply.bytes().await?);
+    let status = reply.status;
+    let answer = reply.bytes().await?;
     let text = String::from_utf8_lossy(&answer).into_owned();
     if status.is_success() { Ok(text) } else { Err(Error::Refused(format!("{status}: {text}"))) }
 }

@@ -3,15 +3,15 @@
 use super::args::{AdminArgs, LinkCommand};
 use super::show::no_answer;
 use super::{AdminReply, post_order, print_line, report};
-use crate::chat::text::{printable, printable_json};
 use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::client::survey::ask_all;
-use crate::report::NodeReport;
-use crate::report::document;
-use crate::report::links::{LinkState, links};
-use crate::tls::Fingerprint;
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_net::survey::ask_all;
+use rustchat_net::tls::Fingerprint;
+use rustchat_report::NodeReport;
+use rustchat_report::document;
+use rustchat_report::links::{LinkState, links};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
@@ -117,7 +117,9 @@ fn table(rows: &[NodeReport]) -> String {
     let is_ambiguous =
         |link: &&LinkState| all.iter().filter(|other| other.name() == link.name()).count() > 1;
     for link in all.iter().filter(is_ambiguous) {
-        let (name, state, id) = (link.name(), link.state.word(), link.view.cluster);
+        let name = link.name();
+        let state = link.state.word();
+        let id = link.view.cluster;
         lines.push(format!("{} ({state}) has the ID {id}", printable(name)));
     }
     lines.join("\n")

@@ -2,18 +2,19 @@
 
 use super::args::AdminArgs;
 use super::http::{Endpoint, Error};
-use crate::chat::password::prepared;
-use crate::chat::refusal::Refusal;
-use crate::chat::text::printable;
 use crate::cli::args::{TargetArgs, TrustArgs};
 use crate::cli::connect::{ask, confirm, password_from, targets};
 use crate::cli::outcome::{Failure, Kind};
-use crate::client::admin::{Connection, Greeted, LoginError};
-use crate::client::names;
-use crate::client::security::{Pins, Security};
 use crate::config;
-use crate::tls::{Fingerprint, KeyChanged};
-use crate::wire::message::{ClientMsg, Credentials, Welcome};
+use rustchat_chat::password::prepared;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::printable;
+use rustchat_client::security::Pins;
+use rustchat_net::admin::{Connection, Greeted, LoginError};
+use rustchat_net::dns as names;
+use rustchat_net::security::Security;
+use rustchat_net::tls::{Fingerprint, KeyChanged};
+use rustchat_wire::message::{ClientMsg, Credentials, Welcome};
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -103,7 +104,8 @@ impl OperatorLogin {
         {
             connection = self.log_in(address, known.key, password).await;
         }
-        let (connection, now) = (connection.map_err(failed)?, Instant::now());
+        let connection = connection.map_err(failed)?;
+        let now = Instant::now();
         Ok(Session { connection, address: address.to_owned(), opened: now, used: now })
     }
 

@@ -30,12 +30,12 @@ use super::connect::targets;
 use super::installed::Machine;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
-use crate::chat::text::printable;
-use crate::client::survey::ask_all;
-use crate::report::NodeReport;
-use crate::tls::Fingerprint;
-use crate::wire::code::Role;
 use args::{AdminArgs, DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
+use rustchat_chat::text::printable;
+use rustchat_net::survey::ask_all;
+use rustchat_net::tls::Fingerprint;
+use rustchat_report::NodeReport;
+use rustchat_wire::code::Role;
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
@@ -106,7 +106,8 @@ pub(super) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
     if !args.wait || args.order.dry_run || !matches!(end, End::Done) {
         return Ok(end);
     }
-    let (nodes, trust) = (args.order.admin.nodes.clone(), args.trust.clone());
+    let nodes = args.order.admin.nodes.clone();
+    let trust = args.trust.clone();
     let target = crate::cli::args::TargetArgs { nodes, node: Vec::new(), trust };
     let target = args.order.admin.operator.target(&target);
     let security = target.security()?;

@@ -4,10 +4,10 @@
 use super::args::{InviteArgs, RegistrationArgs};
 use super::{AdminReply, ask, post_order, print_line, report};
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::limits;
-use crate::units::in_words;
-use crate::wire::invitation;
 use rand::Rng;
+use rustchat_chat::limits;
+use rustchat_chat::units::in_words;
+use rustchat_wire::invitation;
 use serde_json::json;
 use std::time::Duration;
 

@@ -1,10 +1,10 @@
 //! Arguments of `rustchat rooms`.
 
 use super::args::AdminArgs;
-use crate::chat::name::{NameError, RoomName, UserName, fold_guest};
-use crate::chat::note::role_word;
-use crate::chat::write::RoomRole;
 use clap::{ArgGroup, Args, Subcommand};
+use rustchat_chat::name::{NameError, RoomName, UserName, fold_guest};
+use rustchat_chat::note::role_word;
+use rustchat_chat::write::RoomRole;
 
 #[derive(Clone, Debug, Args)]
 pub struct RoomsArgs {

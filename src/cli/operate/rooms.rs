@@ -3,11 +3,11 @@
 use super::args::AdminArgs;
 use super::room_args::{CreateArgs, RoomsCommand, SetArgs, Switch};
 use super::{AdminReply, fetch, post_order, print_line, read, report};
-use crate::chat::name::RoomName;
-use crate::chat::note::role_of_word;
-use crate::chat::text::printable_json;
-use crate::chat::write::RoomRole;
 use crate::cli::outcome::{End, Outcome};
+use rustchat_chat::name::RoomName;
+use rustchat_chat::note::role_of_word;
+use rustchat_chat::text::printable_json;
+use rustchat_chat::write::RoomRole;
 use serde_json::{Value, json};
 use std::cmp::Reverse;
 use std::io;
@@ -39,7 +39,8 @@ pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
         RoomsCommand::Create(args) => create(args).await,
         RoomsCommand::Set(args) => set(args).await,
         RoomsCommand::Role { room, user, role, admin } => {
-            let (room, role) = (room.as_str(), role.word());
+            let room = room.as_str();
+            let role = role.word();
             let wanted = json!({ "order": "role", "role": role, "room": room, "user": user });
             report(post_order(PATH, admin, &wanted).await?)
         }
@@ -86,7 +87,8 @@ pub(super) async fn pages(
     path: &str,
     key: &str,
 ) -> Result<Vec<Value>, AdminReply> {
-    let (mut all, mut next) = (Vec::new(), path.to_owned());
+    let mut all = Vec::new();
+    let mut next = path.to_owned();
     loop {
         let page = fetch(&next, admin, None).await?;
         if page["result"] != "done" {

@@ -2,16 +2,16 @@
 
 use super::args::HealthArgs;
 use super::print_line;
-use crate::chat::text::{printable, printable_json};
 use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::client::survey::{ask, ask_all};
-use crate::report::health::{Check, lines, ready};
-use crate::report::judge::judge;
-use crate::report::{NodeReport, health as probes};
-use crate::wire::statement::Status;
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_net::survey::{ask, ask_all};
+use rustchat_report::health::{Check, lines, ready};
+use rustchat_report::judge::judge;
+use rustchat_report::{NodeReport, health as probes};
+use rustchat_wire::status::Status;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -76,7 +76,8 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
             let status = row.fresh()?;
             Some(json!({ "addr": row.addr, "id": status.seat.to_string(), "term": status.term }))
         });
-        let (live, voters) = (judgement.live, judgement.voters);
+        let live = judgement.live;
+        let voters = judgement.voters;
         print_json(&json!({ "leader": shown, "live": live, "schema": 1, "voters": voters }))?;
         return Ok(match (shown, furthest(&rows)) {
             (Some(_), _) => End::Done,

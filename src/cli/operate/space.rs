@@ -4,13 +4,13 @@ use super::args::AdminArgs;
 use super::room_args::user;
 use super::rooms::{print_json, print_table};
 use super::{fetch, fetch_within, post_order, read, report};
-use crate::chat::name::{RoomName, UserName};
 use crate::cli::connect::confirm;
 use crate::cli::outcome::{Failure, Kind, Outcome};
-use crate::limits;
-use crate::report::space::{age, size};
-use crate::units;
 use clap::{ArgGroup, Args, Subcommand};
+use rustchat_chat::limits;
+use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::units;
+use rustchat_report::space::{age, size};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal};
 

@@ -2,8 +2,8 @@
 
 use super::args::AdminArgs;
 use super::room_args::Switch;
-use crate::chat::name::UserName;
 use clap::{Args, Subcommand};
+use rustchat_chat::name::UserName;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Args)]

@@ -10,7 +10,8 @@ pub(super) fn user_table(users: &[Value]) -> String {
         return "there are no users yet; `rustchat registration` shows who may register".to_owned();
     }
     let row = |user: &Value| {
-        let (registered, seen) = (minute(&user["registered_at"]), minute(&user["seen_at"]));
+        let registered = minute(&user["registered_at"]);
+        let seen = minute(&user["seen_at"]);
         [
             cell(&user["name"]),
             cell(&user["status"]),
@@ -32,7 +33,8 @@ pub(super) fn device_table(devices: &[Value]) -> String {
         let id = cell(&device["id"]).chars().take(DEVICE_DIGITS).collect();
         let kind = format!("{} {}", cell(&device["kind"]), device["room"].as_str().unwrap_or(""));
         let status = if device["revoked"] == true { "revoked" } else { "valid" };
-        let (added, seen) = (minute(&device["added_at"]), minute(&device["seen_at"]));
+        let added = minute(&device["added_at"]);
+        let seen = minute(&device["seen_at"]);
         [id, kind, status.to_owned(), added, seen, cell(&device["label"])]
     };
     let mut sorted: Vec<&Value> = devices.iter().collect();

@@ -6,10 +6,10 @@ use super::rooms::pages;
 use super::user_args::{CallArgs, InviteCommand, NamedArgs, UserCommand};
 use super::user_tables::{account, device_table, invitation_table, user_table};
 use super::{AdminReply, fetch, print_line, read, report, warn};
-use crate::chat::text::printable_json;
 use crate::cli::connect::{ask_line, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::wire::invitation;
+use rustchat_chat::text::printable_json;
+use rustchat_wire::invitation;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
@@ -59,7 +59,8 @@ pub(super) async fn invitations(command: &InviteCommand) -> Outcome {
             // Only the ID is sent to the server, never the code.
             let is_code = which.len() > invitation::ID_DIGITS;
             let id = if is_code { invitation::id(invitation::hash(which)) } else { which.clone() };
-            let (path, wanted) = (format!("{INVITATIONS}/revoke"), json!({ "id": id }));
+            let path = format!("{INVITATIONS}/revoke");
+            let wanted = json!({ "id": id });
             request(call, &path, Some(&wanted)).await.and_then(|answer| print_answer(call, answer))
         }
     };
@@ -111,7 +112,9 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
     if !yes {
         confirm(who.name.as_str(), messages).await.map_err(AdminReply::Failed)?;
     }
-    let (mut deleted, mut kept_in, mut is_incomplete) = (0, BTreeSet::new(), false);
+    let mut deleted = 0;
+    let mut kept_in = BTreeSet::new();
+    let mut is_incomplete = false;
     if messages {
         each_page(who, "erase", |page| {
             deleted += page["deleted"].as_u64().unwrap_or_default();

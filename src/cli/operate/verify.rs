@@ -2,10 +2,10 @@
 
 use super::args::VerifyArgs;
 use super::{fetch_within, print_line, read, report};
-use crate::chat::text::printable_json;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::limits;
-use crate::report::verification::{Verdict, Verification};
+use rustchat_chat::limits;
+use rustchat_chat::text::printable_json;
+use rustchat_report::verification::{Verdict, Verification};
 use serde::Deserialize;
 use serde_json::json;
 

@@ -97,7 +97,8 @@ mod tests {
 
     #[test]
     fn of_equals_only_one_is_chosen_whatever_their_order() {
-        let (one, two) = (plan(1, 1, 3, 9, &[1, 2, 3]), plan(2, 1, 3, 9, &[1, 2, 3]));
+        let one = plan(1, 1, 3, 9, &[1, 2, 3]);
+        let two = plan(2, 1, 3, 9, &[1, 2, 3]);
         assert_eq!(choose(&[one.clone(), two.clone()]).unwrap().best, 0);
         assert_eq!(choose(&[two, one]).unwrap().best, 1);
     }

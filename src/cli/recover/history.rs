@@ -1,10 +1,10 @@
 //! Reports which parts of a sharded history the remaining servers hold, and how to merge them.
 
 use super::plan::Plan;
-use crate::chat::command::Command;
-use crate::chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use crate::cli::{shell, store};
-use crate::store::check::Survey;
+use rustchat_chat::command::Command;
+use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
+use rustchat_store::check::Survey;
 use serde::{Deserialize, Serialize};
 
 /// A server's part of a sharded history.
@@ -74,7 +74,8 @@ fn out_of_reach(plans: &[Plan], best: &Plan) -> Slots {
 
 pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
     let Some(history) = &best.history else { return Vec::new() };
-    let (mut all, lost) = (Vec::new(), lost(plans, best));
+    let mut all = Vec::new();
+    let lost = lost(plans, best);
     let elsewhere = !held(best) - lost;
     if !elsewhere.is_empty() {
         all.push(format!(
@@ -104,7 +105,8 @@ pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
 
 /// The commands that copy the other servers' history to `best`, once it is recovered.
 pub(super) fn steps(plans: &[Plan], best: &Plan) -> Vec<String> {
-    let (mut steps, mut files) = (Vec::new(), Vec::new());
+    let mut steps = Vec::new();
+    let mut files = Vec::new();
     for plan in donors(plans, best) {
         let file = shell::word(&format!("n{}.backup", plan.id));
         let mut options = plan.shell_options();

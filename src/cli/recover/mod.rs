@@ -9,18 +9,18 @@ mod history;
 mod plan;
 mod quorum;
 
+use super::chat_session::rfc3339;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::owner::KeepOwner;
 use super::place::{DataLocationArgs, refused};
 use super::shell;
-use super::talk::rfc3339;
-use crate::chat::text::{printable, printable_json};
-use crate::clock::now_ms;
-use crate::store::check;
 use args::RecoverCommand;
 use choice::{Choice, choose};
 use plan::Plan;
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_os::clock::now_ms;
+use rustchat_store::check;
 use serde_json::json;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ pub(super) fn run(command: &RecoverCommand) -> Outcome {
 fn make_plan(args: &DataLocationArgs) -> Result<(Plan, check::Survey), Failure> {
     let place = args.find()?;
     let _owner = KeepOwner::of_data(&place);
-    let survey = check::survey(&place).map_err(refused)?;
+    let survey = rustchat_server::stopped_store::survey(&place).map_err(refused)?;
     let plan = Plan::of(&place, &survey, rfc3339(now_ms()))?;
     Ok((Plan { options: args.options(&place), ..plan }, survey))
 }
@@ -125,7 +125,8 @@ fn compare(
     }
     for plan in &merged.plans {
         let last = plan.last.map_or_else(|| "nothing".to_owned(), |at| at.to_string());
-        let (id, generation) = (printable(&plan.id), plan.generation);
+        let id = printable(&plan.id);
+        let generation = plan.generation;
         let held = plan.history.as_ref().map(|held| held.describe(history::held(plan)));
         let held = held.map(|held| format!(", holds {held}")).unwrap_or_default();
         writeln!(out, "server {id}: generation {generation}, last entry {last}{held}")?;
@@ -137,7 +138,8 @@ fn compare(
     }
     if let Some(file) = file {
         let options = best.shell_options();
-        let (plan, cluster) = (shell::path(file), shell::word(&best.cluster));
+        let plan = shell::path(file);
+        let cluster = shell::word(&best.cluster);
         let command =
             format!("rustchat recover quorum {options}--plan {plan} --accept-data-loss {cluster}");
         writeln!(out, "on server {id}, with the merged plan there: {}", printable(&command))?;

@@ -2,13 +2,13 @@
 //! compared.
 
 use super::history::HeldHistory;
-use crate::chat::text::printable_json;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::shell;
-use crate::raft::recovery;
-use crate::store::StoreError;
-use crate::store::check::{DataLocation, Survey};
-use crate::store::record::LogId;
+use rustchat_chat::text::printable_json;
+use rustchat_raft::recovery;
+use rustchat_store::StoreError;
+use rustchat_store::check::{DataLocation, Survey};
+use rustchat_store::record::LogId;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -116,7 +116,7 @@ impl Plan {
         };
         let membership = recovery::membership(survey.entries.iter(), &survey.checkpoint)?;
         let voters = membership.configs;
-        let member = |m: crate::wire::raft::Member| PlannedMember {
+        let member = |m: rustchat_wire::raft::Member| PlannedMember {
             host: m.host,
             id: m.node_id.to_string(),
             raft_id: m.raft_id,

@@ -3,21 +3,22 @@
 
 use super::plan::{self, Plan};
 use super::{choose, chosen, history, make_plan, warnings};
-use crate::chat::command::Command;
-use crate::chat::shards::ShardCommand;
-use crate::chat::text::printable;
 use crate::cli::backup::rollback;
+use crate::cli::chat_session::rfc3339;
 use crate::cli::outcome::End;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::owner::KeepOwner;
 use crate::cli::place::{DataLocationArgs, refused};
-use crate::cli::talk::rfc3339;
 use crate::cli::wait_for;
-use crate::clock::now_ms;
-use crate::raft::recovery::{self, Recovered};
-use crate::store::check::DataLocation;
-use crate::store::{Store, StoreError, embedded, mongo};
-use crate::wire::log::encode_command;
+use rustchat_chat::command::Command;
+use rustchat_chat::shards::ShardCommand;
+use rustchat_chat::text::printable;
+use rustchat_os::clock::now_ms;
+use rustchat_raft::recovery::{self, Recovered};
+use rustchat_server::mongo;
+use rustchat_store::check::DataLocation;
+use rustchat_store::{Store, StoreError, embedded};
+use rustchat_wire::log::encode_command;
 use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
@@ -145,7 +146,8 @@ fn report(
     rescued: &Recovered,
     steps: &[String],
 ) -> Result<(), Failure> {
-    let (node_id, generation) = (printable(&now.id), now.generation + 1);
+    let node_id = printable(&now.id);
+    let generation = now.generation + 1;
     writeln!(out, "a copy of the old data is in {}", printable(copy))?;
     writeln!(out, "no deletion reaches it: delete it once the cluster has a new backup")?;
     writeln!(out, "the log is kept up to entry {}", plan::LogPosition::from(rescued.last))?;

@@ -5,8 +5,8 @@ use crate::cli::archive::failed;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::Failure;
 use crate::config::founded::absolute;
-use crate::store::disk::Disk;
 use rand::RngCore;
+use rustchat_store::disk::Disk;
 use serde_json::json;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -60,7 +60,8 @@ fn append(dir: &Path, size: usize, duration: Duration) -> io::Result<Vec<Duratio
     // Random, because some file systems compress.
     let mut block = vec![0; size];
     rand::rng().fill_bytes(&mut block);
-    let (begun, mut times) = (Instant::now(), Vec::new());
+    let begun = Instant::now();
+    let mut times = Vec::new();
     loop {
         let start = Instant::now();
         file.write_all(&block)?;

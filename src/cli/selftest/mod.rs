@@ -8,9 +8,9 @@ use super::args::TrustArgs;
 use super::outcome::{End, Outcome};
 use super::output::output;
 use super::wait_for;
-use crate::chat::text::{printable, printable_json};
-use crate::units::duration;
 use clap::{Args, Subcommand};
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::units::duration;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::io::Write;
@@ -33,7 +33,7 @@ pub enum SelftestCommand {
         /// A directory on the disk [default: where this machine's server keeps its data]
         dir: Option<PathBuf>,
         /// Minimum rate of large writes, per second
-        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = crate::units::size)]
+        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = rustchat_chat::units::size)]
         min_rate: u64,
         #[command(flatten)]
         options: TestOptions,

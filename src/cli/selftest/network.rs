@@ -4,11 +4,11 @@ use super::{Finding, Subject, TestOptions};
 use crate::cli::args::TrustArgs;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::Failure;
-use crate::client::security::Security;
-use crate::client::survey::ask;
 use crate::config::Node;
-use crate::report::judge::SKEW_MS;
 use futures::future::join_all;
+use rustchat_net::security::Security;
+use rustchat_net::survey::ask;
+use rustchat_report::judge::SKEW_MS;
 use serde_json::json;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
@@ -106,7 +106,8 @@ async fn identity(node: &Node, address: SocketAddr, security: Security) -> Vec<F
 /// Times TCP handshakes. A refusal takes a round trip, too, so the server need not run. A lost
 /// packet shows as a second or more.
 async fn round_trips(address: SocketAddr, options: &TestOptions) -> Finding {
-    let (begun, mut times) = (Instant::now(), Vec::new());
+    let begun = Instant::now();
+    let mut times = Vec::new();
     loop {
         let start = Instant::now();
         match within(TcpStream::connect(address)).await {

@@ -2,16 +2,16 @@
 
 use super::plan::Plan;
 use super::{AUTHORITY, NODES, PUBLIC, SETTINGS, invitations};
-use crate::chat::ids::ClusterId;
 use crate::cli::archive::{self, Files, PRIVATE, failed, write_new};
 use crate::cli::operate::new_code;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
 use crate::cli::shell;
-use crate::clock::now_ms;
 use crate::config::SINGLE_CLIENT_PORT;
-use crate::tls::{self, Fingerprint};
-use crate::wire::message::place;
+use rustchat_chat::ids::ClusterId;
+use rustchat_net::tls::{self, Fingerprint};
+use rustchat_os::clock::now_ms;
+use rustchat_wire::message::place;
 use std::fs::{self, DirBuilder};
 use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
@@ -32,7 +32,8 @@ fn archive_name(plan: &Plan, node_id: u32) -> String {
 }
 
 fn write(plan: &Plan) -> Result<Fingerprint, Failure> {
-    let (keys, now) = (plan.out.join("keys"), SystemTime::now());
+    let keys = plan.out.join("keys");
+    let now = SystemTime::now();
     let key = tls::make_keys(&keys, &plan.cluster, now)?;
     let origin = tls::origin_of(&keys);
     let origin = origin.ok_or_else(|| Failure::text(Kind::Bug, "the new keys name no cluster"))?;

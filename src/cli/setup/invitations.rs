@@ -1,11 +1,11 @@
 //! The initial invitations of a new cluster. Their file is stored beside each server's key, with
 //! one line per invitation: the hash of its code, and when it expires.
 
-use crate::chat::command::Command;
-use crate::chat::write::{Invitation, Registration};
 use crate::cli::outcome::Failure;
-use crate::limits;
-use crate::wire::invitation;
+use rustchat_chat::command::Command;
+use rustchat_chat::limits;
+use rustchat_chat::write::{Invitation, Registration};
+use rustchat_wire::invitation;
 use std::path::Path;
 
 pub(super) const FILE: &str = "first-invitations";

@@ -1,11 +1,11 @@
 //! The description of a new cluster, from options and questions, and its configuration files.
 
 use super::{NODES, SetupArgs};
-use crate::chat::ids::ClusterId;
-use crate::chat::text::printable;
 use crate::cli::outcome::Failure;
 use crate::config::{self, ConfigError, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
-use crate::limits;
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use rustchat_chat::text::printable;
 use std::io::{self, IsTerminal, Write};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -50,7 +50,8 @@ impl Plan {
             given => given.unwrap_or(DEFAULT_INVITATIONS),
         };
         let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
-        let (data, discovery) = (args.data.clone(), args.discovery);
+        let data = args.data.clone();
+        let discovery = args.discovery;
         Ok(Self { cluster, hosts, invitations, out, data, discovery })
     }
 

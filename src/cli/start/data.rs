@@ -2,13 +2,13 @@
 //! mounted, or a loss. Only a first start may initialize a cluster.
 
 use super::Unready;
-use crate::chat::ids::ClusterId;
 use crate::cli::effective::Effective;
 use crate::cli::outcome::Failure;
 use crate::config::StoreUrl;
 use crate::config::founded::{self, Founded};
-use crate::raft::Founders;
-use crate::tls::{self, Origin};
+use rustchat_chat::ids::ClusterId;
+use rustchat_net::tls::{self, Origin};
+use rustchat_raft::Founders;
 use rustix::fs::Access;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -69,7 +69,8 @@ pub(crate) fn find(running: &Effective, new: bool, rejoin: bool) -> Result<Data,
         return Ok(known);
     }
     let now = SystemTime::now();
-    let (data, noted) = (founded::absolute(dir), noted(running));
+    let data = founded::absolute(dir);
+    let noted = noted(running);
     let facts = FoundingFacts {
         servers: running.nodes.nodes.len(),
         new,
@@ -145,7 +146,8 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
     let dir = &running.data.value;
     let wanted = Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK;
     if is_embedded(running) && dir.is_dir() && rustix::fs::access(dir, wanted).is_err() {
-        let (uid, dir) = (rustix::process::getuid().as_raw(), dir.display());
+        let uid = rustix::process::getuid().as_raw();
+        let dir = dir.display();
         let text = format!("user {uid} may not write the data in {dir}: chown -R {uid} {dir}");
         return Err(Failure::config(text));
     }
@@ -214,7 +216,8 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     let FoundingFacts { data, servers, new, named, .. } = facts;
     // Only with the embedded store is it certain here that there is no data: a database is opened
     // later.
-    let (shown, alone) = (data.display(), *servers == 1 && embedded);
+    let shown = data.display();
+    let alone = *servers == 1 && embedded;
     let of_keys = facts.keys.map(|(origin, _)| origin.cluster);
     let noted = facts.noted.as_ref();
     if embedded
@@ -248,7 +251,9 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     }
     let advice = "bring the data back, or start a new, empty cluster with `rustchat serve --new`";
     if let Some((noted, _)) = noted {
-        let (cluster, id, old) = (&noted.cluster, &noted.cluster_id, noted.data.display());
+        let cluster = &noted.cluster;
+        let id = &noted.cluster_id;
+        let old = noted.data.display();
         let lost = format!(
             "there is no data in {shown}, but this server belongs to cluster {cluster:?} ({id}) and \
              had its data in {old}"
@@ -277,7 +282,9 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
 }
 
 fn moved(facts: &FoundingFacts, there: &Path, name: &str) -> String {
-    let (own, there, now) = (facts.data.display(), there.display(), &facts.cluster_name);
+    let own = facts.data.display();
+    let there = there.display();
+    let now = &facts.cluster_name;
     let advice = format!(
         "move that directory to {own}, name it with --data, or start a new, empty cluster with \
          `rustchat serve --new`"

@@ -4,7 +4,7 @@
 use super::Unready;
 use crate::cli::effective::Effective;
 use crate::cli::outcome::{Failure, Kind};
-use crate::tls::{self, Identity, KeysError, Validity};
+use rustchat_net::tls::{self, Identity, KeysError, Validity};
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
@@ -25,8 +25,10 @@ pub(crate) fn of_server(
     if running.settings.insecure_plain.value {
         return Ok(None);
     }
-    let (dir, node_id) = (&running.keys.value, running.own.node_id);
-    let (file, alone) = (tls::node_file(dir, node_id), running.nodes.nodes.len() == 1);
+    let dir = &running.keys.value;
+    let node_id = running.own.node_id;
+    let file = tls::node_file(dir, node_id);
+    let alone = running.nodes.nodes.len() == 1;
     if alone && matches!(file.try_exists(), Ok(false)) {
         make(running, dir, node_id)?;
     }
@@ -40,7 +42,8 @@ pub(crate) fn of_server(
     if let Some(why) = open_to_others(&file) {
         tracing::warn!("{why}");
     }
-    let (keys, file) = (identity.keys(), file.display());
+    let keys = identity.keys();
+    let file = file.display();
     match keys.validity(now) {
         // With this clock, the certificates of the other servers would not be valid, either.
         Validity::NotYet if !alone => Err(Unready::Late(format!(
@@ -74,7 +77,8 @@ fn make(running: &Effective, dir: &Path, node_id: u32) -> Result<(), KeysError> 
 
 /// Like [`of_server`], but creates nothing. Returns warnings.
 pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
-    let (node_id, alone) = (running.own.node_id, running.nodes.nodes.len() == 1);
+    let node_id = running.own.node_id;
+    let alone = running.nodes.nodes.len() == 1;
     let file = tls::node_file(&running.keys.value, node_id);
     let made = alone && matches!(file.try_exists(), Ok(false));
     if running.settings.insecure_plain.value || made {
@@ -128,7 +132,8 @@ fn failure(why: KeysError, node_id: u32) -> Failure {
             ),
         ),
         KeysError::Io { file, error } if error.kind() == ErrorKind::PermissionDenied => {
-            let (uid, file) = (rustix::process::getuid().as_raw(), file.display());
+            let uid = rustix::process::getuid().as_raw();
+            let file = file.display();
             let text = format!("user {uid} may not read {file}: chown {uid} {file}");
             Failure::text(Kind::Config, text)
         }

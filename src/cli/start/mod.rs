@@ -7,7 +7,7 @@ pub(super) mod keys;
 use super::outcome::{Failure, Kind};
 use super::signals::Signals;
 use super::systemd::Manager;
-use crate::chat::text::printable;
+use rustchat_chat::text::printable;
 use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -64,7 +64,8 @@ impl Start<'_> {
         let mut last_warning: Option<(String, Instant)> = None;
         loop {
             let again = Arc::clone(&attempt);
-            let (begun, mut tried) = (Instant::now(), spawn_blocking(move || again()));
+            let begun = Instant::now();
+            let mut tried = spawn_blocking(move || again());
             let late = loop {
                 tokio::select! {
                     done = &mut tried => match done {

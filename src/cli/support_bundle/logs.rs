@@ -3,9 +3,9 @@
 //! the texts of audit lines, which reveal who logged in from where.
 
 use super::Bundle;
-use crate::chat::text::printable;
 use crate::cli::installed::Machine;
 use crate::config::secrets::hidden_in;
+use rustchat_chat::text::printable;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
@@ -62,7 +62,8 @@ fn recent_files(dir: &Path, from_ms: u64) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let (name, found) = (entry.file_name().display().to_string(), entry.metadata()?);
+        let name = entry.file_name().display().to_string();
+        let found = entry.metadata()?;
         let is_recent = found.modified()? >= UNIX_EPOCH + Duration::from_millis(from_ms);
         if name.starts_with("rustchat-") && name.ends_with(".log") && found.is_file() && is_recent {
             files.push(entry.path());
@@ -96,7 +97,8 @@ async fn journal(from_ms: u64) -> io::Result<Vec<u8>> {
 
 /// The lines from `from_ms` on, as far as they are safe to pass on.
 fn select(log: &str, from_ms: u64) -> String {
-    let (mut text, mut unknown) = (String::new(), 0);
+    let mut text = String::new();
+    let mut unknown = 0;
     for line in log.lines().filter(|line| !line.is_empty()) {
         match of_json(line).or_else(|| of_text(line)) {
             Some((at_ms, line)) if at_ms >= from_ms => {
@@ -127,7 +129,8 @@ fn time_ms(text: &str) -> Option<u64> {
 
 fn of_json(line: &str) -> Option<(u64, String)> {
     let all: Value = serde_json::from_str(line).ok()?;
-    let (at_ms, target) = (time_ms(all["ts"].as_str()?)?, all["target"].as_str()?);
+    let at_ms = time_ms(all["ts"].as_str()?)?;
+    let target = all["target"].as_str()?;
     if is_safe(target) && all.get("audit").is_none() {
         return Some((at_ms, line.to_owned()));
     }
@@ -142,7 +145,8 @@ fn of_json(line: &str) -> Option<(u64, String)> {
 /// Reads `TIME LEVEL target: text`. A library's span and its fields may precede the target.
 fn of_text(line: &str) -> Option<(u64, String)> {
     let mut words = line.split_whitespace();
-    let (time, level) = (words.next()?, words.next()?.parse::<tracing::Level>().ok()?);
+    let time = words.next()?;
+    let level = words.next()?.parse::<tracing::Level>().ok()?;
     let target = words.next()?.split('{').next()?.trim_end_matches(':');
     let kept = if is_safe(target) && !line.contains(" audit=") {
         line.to_owned()

@@ -263,7 +263,8 @@ pub(in crate::config) fn values(
         };
         match scalar(value, *kind) {
             Some(value) => {
-                let (file, line) = (table.source.file.to_owned(), table.source.line(span.start));
+                let file = table.source.file.to_owned();
+                let line = table.source.line(span.start);
                 found.push((*key, Given { value, origin: Origin::Line { file, line } }));
             }
             None => {

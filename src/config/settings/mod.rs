@@ -5,10 +5,10 @@ mod layers;
 mod level;
 
 use super::{ConfigError, StoreUrl};
-use crate::{limits, units};
 use layers::Layers;
 pub use layers::{KEYS, variable};
 pub(super) use layers::{Kind, names, values};
+use rustchat_chat::{limits, units};
 use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -296,7 +296,8 @@ fn check_gateways(layers: &mut Layers, settings: &Settings) {
 
 /// The database URL from `store`, the first line of `store_file`, or the systemd credential.
 fn store(layers: &mut Layers, sources: &Sources) -> Option<Given<StoreUrl>> {
-    let (url, file) = (layers.rank("store"), layers.rank("store_file"));
+    let url = layers.rank("store");
+    let file = layers.rank("store_file");
     if let (Some(a), Some(b)) = (url, file)
         && a == b
     {

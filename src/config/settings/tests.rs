@@ -177,7 +177,8 @@ fn a_secret_comes_from_a_file_or_a_credential_and_is_never_shown() {
     let kept = dir.path().join(STORE_CREDENTIAL);
     std::fs::write(&kept, format!("{url}\n")).unwrap();
     let given = StoreUrl::Mongo(url.to_owned());
-    let (kept, dir) = (kept.to_str().unwrap(), dir.path().to_str().unwrap());
+    let kept = kept.to_str().unwrap();
+    let dir = dir.path().to_str().unwrap();
     let store = |env: &[(&str, &str)]| sources(None, env).load().unwrap().store.unwrap();
     let named = store(&[("RUSTCHAT_STORE_FILE", kept)]);
     assert_eq!(named.value, given);
@@ -205,8 +206,10 @@ fn a_log_level_is_a_level_or_filters() {
 
 #[test]
 fn gateways_beyond_loopback_need_a_certificate_with_its_key() {
-    let (plain, irc) = (("RUSTCHAT_INSECURE_PLAIN", "1"), ("RUSTCHAT_IRC", "0.0.0.0:6697"));
-    let (chain, key) = (("RUSTCHAT_TLS_CERT", "/c"), ("RUSTCHAT_TLS_KEY", "/k"));
+    let plain = ("RUSTCHAT_INSECURE_PLAIN", "1");
+    let irc = ("RUSTCHAT_IRC", "0.0.0.0:6697");
+    let chain = ("RUSTCHAT_TLS_CERT", "/c");
+    let key = ("RUSTCHAT_TLS_KEY", "/k");
     assert!(complaints(&sources(None, &[plain, irc]))[0].contains("only on loopback"));
     assert!(complaints(&sources(None, &[chain]))[0].contains("without \"tls_key\""));
     sources(None, &[plain, ("RUSTCHAT_IRC", "127.0.0.1:6667")]).load().unwrap();

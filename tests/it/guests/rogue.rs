@@ -189,7 +189,8 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
     *keys.seen.lock().unwrap() = Seen { visit, certificate, signature, ..Seen::default() };
     say(&mut writer, &ServerMsg::Visiting).await?;
     let guest = whole(reader, writer).await.ok()?;
-    let ((from, back), (answers, to)) = (guest.split(), home.split());
+    let (from, back) = guest.split();
+    let (answers, to) = home.split();
     tokio::select! {
         () = carry(keys, from, to, true) => {}
         () = carry(keys, answers, back, false) => {}

@@ -167,7 +167,8 @@ impl Setup {
             }
             (node_id, Node::new(node_id, home.path(), &conf, &options, &self.environment))
         };
-        let (nodes, plain) = ((1..=n).map(node).collect(), self.plain);
+        let nodes = (1..=n).map(node).collect();
+        let plain = self.plain;
         Cluster { nodes, proxies, subnet, plain, name, discovery, home: Some(home) }
     }
 
@@ -196,8 +197,8 @@ impl Cluster {
 
     /// Adds a server, with its own `nodes.conf` that includes it. The server is not started.
     pub fn extra(&mut self, node_id: u32) -> &mut Node {
-        let (host, conf) =
-            (self.subnet.host(node_id), self.home().join(format!("nodes-{node_id}.conf")));
+        let host = self.subnet.host(node_id);
+        let conf = self.home().join(format!("nodes-{node_id}.conf"));
         let mut text = std::fs::read_to_string(self.conf()).unwrap();
         write!(
             text,
@@ -227,7 +228,8 @@ impl Cluster {
     /// Writes a `nodes.conf` in which one server has another address.
     pub fn conf_with(&self, node_id: u32, host: Ipv4Addr) -> PathBuf {
         let text = std::fs::read_to_string(self.conf()).unwrap();
-        let (old, new) = (format!("\"{}\"", self.subnet.host(node_id)), format!("\"{host}\""));
+        let old = format!("\"{}\"", self.subnet.host(node_id));
+        let new = format!("\"{host}\"");
         let conf = self.home().join(format!("nodes-{host}.conf"));
         std::fs::write(&conf, text.replace(&old, &new)).unwrap();
         conf
@@ -508,7 +510,8 @@ impl Cluster {
 
 /// Creates the keys like `rustchat keys init`.
 fn make_keys(home: &std::path::Path, name: &str, n: u32) {
-    let (dir, now) = (home.join("keys"), SystemTime::now());
+    let dir = home.join("keys");
+    let now = SystemTime::now();
     tls::make_keys(&dir, name, now).unwrap();
     for node_id in 1..=n {
         tls::make_node(&dir, node_id, false, now).unwrap();

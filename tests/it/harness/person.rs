@@ -57,7 +57,9 @@ impl Person {
         let home = home.join(format!("home-{name}"));
         std::fs::create_dir_all(&home).unwrap();
         std::fs::write(home.join("password"), format!("the password of {name}\n")).unwrap();
-        let (name, cluster, guest) = (name.to_owned(), cluster.to_owned(), None);
+        let name = name.to_owned();
+        let cluster = cluster.to_owned();
+        let guest = None;
         let binary = PathBuf::from(PROGRAM);
         Self {
             name,

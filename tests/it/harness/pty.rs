@@ -79,7 +79,8 @@ impl Terminal {
         let child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);
         let screen = Arc::new(Mutex::new(vt100::Parser::new(24, 80, 0)));
-        let (sink, mut output) = (Arc::clone(&screen), pair.master.try_clone_reader().unwrap());
+        let sink = Arc::clone(&screen);
+        let mut output = pair.master.try_clone_reader().unwrap();
         let written = Arc::new(Mutex::new(Vec::new()));
         let copy = Arc::clone(&written);
         let reader = std::thread::spawn(move || {
@@ -127,7 +128,8 @@ impl Terminal {
     /// Waits until the screen shows `part`.
     #[track_caller]
     pub fn wait_for(&self, deadline: Duration, part: &str) {
-        let (start, deadline) = (std::time::Instant::now(), deadline * SLOWDOWN);
+        let start = std::time::Instant::now();
+        let deadline = deadline * SLOWDOWN;
         while start.elapsed() < deadline && !self.text().contains(part) {
             std::thread::park_timeout(Duration::from_millis(20));
         }

@@ -126,7 +126,8 @@ impl Raw {
     }
 
     pub fn register(&mut self, name: &str, password: &str) {
-        let (name, password) = (name.to_owned(), password.to_owned());
+        let name = name.to_owned();
+        let password = password.to_owned();
         self.send(&ClientMsg::Register(Credentials {
             name,
             password,
@@ -138,7 +139,8 @@ impl Raw {
 
     /// Logs in with the password, as another device.
     pub fn login(&mut self, name: &str, password: &str) {
-        let (name, password) = (name.to_owned(), password.to_owned());
+        let name = name.to_owned();
+        let password = password.to_owned();
         self.send(&ClientMsg::Login(Credentials {
             name,
             password,
@@ -150,7 +152,8 @@ impl Raw {
 
     /// Logs in with the token from an earlier connection of the same device.
     pub fn token_login(&mut self, name: &str, token: Bytes) {
-        let (name, signature) = (name.to_owned(), self.signature.clone());
+        let name = name.to_owned();
+        let signature = self.signature.clone();
         self.send(&ClientMsg::Token { name, token, signature });
         self.authenticated();
     }

@@ -10,7 +10,8 @@ use std::net::TcpStream;
 fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
     let mut hooked = Hooked::start(Cluster::of(3));
     let leader = hooked.cluster.leader().node_id;
-    let (next, last) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    let next = leader % 3 + 1;
+    let last = (leader + 1) % 3 + 1;
     for text in [ALERT, "down", "up", "down"] {
         std::thread::scope(|scope| {
             for id in 1..=3 {
@@ -22,7 +23,8 @@ fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
     let numbered = |text: &str, n: u32| text.replace("db2", &format!("web{n}"));
     std::thread::scope(|scope| {
         for id in [next, last] {
-            let (to, path) = (hooked.address(id), hooked.path.clone());
+            let to = hooked.address(id);
+            let path = hooked.path.clone();
             scope.spawn(move || (0..100).for_each(|n| deliver(to, &path, "", &numbered(ALERT, n))));
         }
         hooked.reader.wait_for(10, SOON);
@@ -59,7 +61,8 @@ fn a_text_that_comes_back_is_shown_whichever_server_gets_it() {
 #[test]
 fn headers_and_the_query_count_and_the_url_is_not_shown() {
     let hooked = Hooked::start(Cluster::of(1));
-    let (to, path) = (hooked.address(1), &hooked.path);
+    let to = hooked.address(1);
+    let path = &hooked.path;
     deliver(to, path, "X-GitHub-Event: ping\r\n", path);
     deliver(to, path, "Content-Type: text/plain; charset=utf-16be\r\n", "\0u\0p");
     for host in ["db1", "db2"] {
@@ -73,7 +76,8 @@ fn headers_and_the_query_count_and_the_url_is_not_shown() {
 #[test]
 fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let hooked = Hooked::start(Cluster::of(1));
-    let (to, path) = (hooked.address(1), &hooked.path);
+    let to = hooked.address(1);
+    let path = &hooked.path;
     // Connections that never finish their request block no other request, and are closed.
     let mut idle: Vec<_> = (0..100).map(|_| TcpStream::connect(to).unwrap()).collect();
     idle[0].write_all(b"POST /hooks").unwrap();
@@ -97,7 +101,9 @@ fn senders_choose_deduplication_keys_and_no_length_is_refused() {
 #[test]
 fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
     let hooked = Hooked::start(Cluster::of(1));
-    let (cluster, to, path) = (&hooked.cluster, hooked.address(1), &hooked.path);
+    let cluster = &hooked.cluster;
+    let to = hooked.address(1);
+    let path = &hooked.path;
     assert_eq!(hooked.url, format!("http://{to}{path}"));
     for (line, headers, body, status) in [
         (format!("POST {path}x"), "", "wrong token", 404),

@@ -11,7 +11,8 @@ use std::process::Command;
 #[ignore = "needs curl: tests/all"]
 fn curl_posts_over_tls_before_and_after_a_renewal() {
     let cluster = Cluster::setup().option("--tls-cert", "crt").option("--tls-key", "key").of(1);
-    let (home, host) = (cluster.home().to_owned(), cluster.host(1));
+    let home = cluster.home().to_owned();
+    let host = cluster.host(1);
     let issue = |name: &str| {
         let issued = rcgen::generate_simple_self_signed([host.to_string()]).unwrap();
         fs::write(home.join("key"), issued.signing_key.serialize_pem()).unwrap();
@@ -66,7 +67,8 @@ fn alertmanager(hooked: &Hooked, address: &str) -> Guard {
 #[ignore = "needs Prometheus and Alertmanager: tests/all"]
 fn prometheus_raises_and_resolves_an_alert() {
     let hooked = Hooked::start(Cluster::of(3));
-    let (home, host) = (hooked.cluster.home(), hooked.cluster.elsewhere(0));
+    let home = hooked.cluster.home();
+    let host = hooked.cluster.elsewhere(0);
     let set_rule = |expression: &str| {
         let rule = json!({
             "alert": "DiskFull",
@@ -78,7 +80,8 @@ fn prometheus_raises_and_resolves_an_alert() {
         fs::write(home.join("rules.yml"), rules.to_string()).unwrap();
     };
     set_rule("vector(97) > 90");
-    let (manager, own) = (format!("{host}:9093"), format!("--web.listen-address={host}:9090"));
+    let manager = format!("{host}:9093");
+    let own = format!("--web.listen-address={host}:9090");
     let _manager = alertmanager(&hooked, &manager);
     let config = json!({
         // An alert expires after four intervals, which a busy machine must not miss.

@@ -182,7 +182,8 @@ fn answers(message: &ClientMsg, behaviour: Behaviour, own: SocketAddr) -> Vec<Se
             }]
         }
         ClientMsg::Search(search) => {
-            let (request, searched) = (search.request, 1);
+            let request = search.request;
+            let searched = 1;
             let found = Matches { request, runs: messages(), back_to_ms: 0, searched };
             let end = ServerMsg::Searched { request, searched, more: false };
             vec![ServerMsg::Matches(found), end]

@@ -65,7 +65,8 @@ fn a_server_registers_nobody_who_looks_like_somebody_else() {
     alice.register("alice", "the password of alice");
     let refused = |name: &str, password: &str| {
         let mut raw = Raw::connect(cluster.address(1), DeviceId([2; 16]));
-        let (name, password) = (name.to_owned(), password.to_owned());
+        let name = name.to_owned();
+        let password = password.to_owned();
         raw.send(&ClientMsg::Register(Credentials {
             name,
             password,

@@ -118,7 +118,8 @@ fn all_hostile_texts_are_displayed_harmlessly() {
         });
     }
     for (n, attack) in attacks().iter().enumerate() {
-        let (begin, end) = (format!("k{n}k"), format!("e{n}e"));
+        let begin = format!("k{n}k");
+        let end = format!("e{n}e");
         wait_until(SOON, &format!("message {n} is seen: {attack:?}"), || {
             look(&screen, &frame, &mut seen);
             (seen.contains(&begin) && seen.contains(&end)).then_some(())
@@ -152,7 +153,8 @@ fn tail(person: &Person, options: &[&str], count: usize) -> String {
 fn programs_get_hostile_texts_whole_and_terminals_get_them_escaped() {
     let cluster = Cluster::start(1);
     cluster.leader();
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     let sent = send_all(&cluster, &["alice", "bob"]);

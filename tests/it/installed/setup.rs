@@ -14,7 +14,9 @@ fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
     site.edit("etc-3/rustchat.toml", "# admin =", &admin);
     site.start(&[1, 2, 3]);
     site.shows(2, "status", "registration: invite");
-    let (alice, bob, code) = (site.person("alice"), site.person("bob"), site.first_code());
+    let alice = site.person("alice");
+    let bob = site.person("bob");
+    let code = site.first_code();
     ends(&alice.run(&["--send", "alice"], &["uninvited"]), 77);
     ends(&alice.run(&["--send", "alice", "--invite", &code], &["invited"]), 0);
     ends(&bob.run(&["--send", "bob", "--invite", &code], &["used up"]), 77);

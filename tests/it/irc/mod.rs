@@ -137,7 +137,8 @@ fn paging_by_time_or_id_finds_every_message_and_markers_reach_all_devices() {
     let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
     bob.ask("CHATHISTORY LATEST #ops * 5", "FAIL CHATHISTORY INVALID_TARGET");
     bob.ask("JOIN #ops", " 366 ");
-    let (mut found, mut request) = (Vec::new(), "LATEST #ops * 50".to_owned());
+    let mut found = Vec::new();
+    let mut request = "LATEST #ops * 50".to_owned();
     while let (page, lines) = history(&mut bob, &request)
         && !page.is_empty()
     {
@@ -186,8 +187,8 @@ fn moderators_run_a_private_room() {
 fn a_device_gets_what_it_has_not_confirmed() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
-    let (laptop, relay) =
-        (add_token(&alice, &["laptop"]), add_token(&alice, &["relay", "--no-replay"]));
+    let laptop = add_token(&alice, &["laptop"]);
+    let relay = add_token(&alice, &["relay", "--no-replay"]);
     let mut bob = Irc::register(at, "bob", "echo-message");
     bob.ask("PRIVMSG alice :confirmed", ":confirmed");
     let mut irc = Irc::log_in(at, "alice", &laptop, "");

@@ -114,7 +114,8 @@ fn exports_need_a_trusted_key() {
     let first = LinkClient::meet(address).ask(&pull(0, [0; 32]));
     assert_eq!(LinkClient::refusal(first), Some(LinkReason::Malformed));
     // A signature made for another connection or another cluster is not valid here.
-    let (mut one, mut two) = (LinkClient::meet(address), LinkClient::meet(address));
+    let mut one = LinkClient::meet(address);
+    let mut two = LinkClient::meet(address);
     let text = signed(one.met.cluster, &one.met.challenge, clusters.rogue.id);
     let replayed = hello(clusters.rogue.id, &clusters.rogue, &text);
     assert_eq!(LinkClient::refusal(two.ask(&replayed)), not_trusted);
@@ -174,7 +175,8 @@ fn a_greedy_cluster_holds_up_nobody_here() {
     let rogue = Peer::start("rogue");
     west.leader();
     west.trusts(rogue.address, &rogue.key.to_string());
-    let (alice, bob) = (west.person("alice"), west.person("bob"));
+    let alice = west.person("alice");
+    let bob = west.person("bob");
     bob.register();
     // Creates an export for the repeated requests.
     rogue.tell(Export::Messages(rogue.says(UserId { cluster: rogue.id, number: 9 }, 1, &["x"])));

@@ -36,7 +36,8 @@ impl Clusters {
         west.trusts(rogue.address, &rogue.key.to_string());
         west.trusts(east.address(1), &east.fingerprint());
         east.trusts(west.address(1), &west.fingerprint());
-        let (bob, alice) = (west.person("bob"), east.person("alice"));
+        let bob = west.person("bob");
+        let alice = east.person("alice");
         bob.register();
         alice.register();
         let mut look = Raw::connect(west.address(1), DeviceId([3; 16]));
@@ -98,7 +99,8 @@ fn of(said: &[PrintedMessage], by: &str) -> Vec<String> {
 #[test]
 fn forged_exports_are_rejected_and_the_rest_are_accepted() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     let says = |number, text: &str| rogue.says(bob, number, &[text]);
     let device = DeviceId([7; 16]);
     let third = ClusterId([9; 16]);
@@ -155,7 +157,8 @@ fn forged_exports_are_rejected_and_the_rest_are_accepted() {
 #[test]
 fn gaps_replays_and_nonsense_import_nothing() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     let one = Export::Messages(rogue.says(bob, 1, &["first"]));
     rogue.tell(one.clone());
     clusters.hears(&["first"]);
@@ -186,7 +189,8 @@ fn gaps_replays_and_nonsense_import_nothing() {
 #[test]
 fn garbage_floods_and_tarpits_cost_a_connection_and_no_memory() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
     clusters.hears(&["first"]);
     let tarpits = [Act::Length(u32::MAX), Act::Length(1 << 20), Act::Drip, Act::Silence];
@@ -228,7 +232,8 @@ fn resident(cluster: &Cluster) -> u64 {
 #[test]
 fn a_history_that_was_rewritten_stops_this_link_alone() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
     rogue.tell(Export::Messages(rogue.says(bob, 2, &["second"])));
     clusters.hears(&["first", "second"]);
@@ -249,7 +254,8 @@ fn a_history_that_was_rewritten_stops_this_link_alone() {
 #[test]
 fn a_cluster_that_was_rolled_back_is_stopped() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first"])));
     clusters.hears(&["first"]);
     rogue.act(Act::Answer(refused(LinkReason::RolledBack)));
@@ -262,7 +268,8 @@ fn a_cluster_that_was_rolled_back_is_stopped() {
 #[test]
 fn a_later_generation_is_read_from_its_beginning_and_nothing_comes_twice() {
     let clusters = Clusters::new();
-    let (rogue, bob) = (&clusters.rogue, clusters.bob);
+    let rogue = &clusters.rogue;
+    let bob = clusters.bob;
     rogue.tell(Export::Messages(rogue.says(bob, 1, &["first", "second"])));
     clusters.hears(&["first", "second"]);
     rogue.generation(2);

@@ -70,7 +70,8 @@ impl Peer {
     /// Starts a cluster that announces this name.
     pub fn start(name: &str) -> Self {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
-        let (dir, now) = (home.path().join("keys"), SystemTime::now());
+        let dir = home.path().join("keys");
+        let now = SystemTime::now();
         let key = make_keys(&dir, name, now).unwrap();
         make_node(&dir, 1, false, now).unwrap();
         let identity = Identity::load(&node_file(&dir, 1), 1).unwrap();
@@ -92,10 +93,13 @@ impl Peer {
         let id = ClusterId(rand::random());
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
         let address = listener.local_addr().unwrap();
-        let (shared, name) = (Arc::clone(&told), name.to_owned());
+        let shared = Arc::clone(&told);
+        let name = name.to_owned();
         runtime.spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let (server, told, name) = (server.clone(), Arc::clone(&shared), name.clone());
+                let server = server.clone();
+                let told = Arc::clone(&shared);
+                let name = name.clone();
                 tokio::spawn(async move { talk(&server, stream, id, &name, &told).await });
             }
         });
@@ -263,8 +267,10 @@ async fn honest(pull: &Pull, told: &Mutex<PeerState>) -> LinkAnswer {
         {
             let told = lock(told);
             if pull.generation != told.generation {
-                let (retry_ms, generation) = (0, told.generation);
-                let (reason, text) = (LinkReason::Generation, String::new());
+                let retry_ms = 0;
+                let generation = told.generation;
+                let reason = LinkReason::Generation;
+                let text = String::new();
                 return LinkAnswer::Refused(LinkRefused { reason, text, retry_ms, generation });
             }
             let at = usize::try_from(pull.position).unwrap();

@@ -171,7 +171,8 @@ impl Chat {
     /// Starts both clients, and returns once messages arrive.
     #[track_caller]
     pub fn start(cluster: &Cluster) -> Self {
-        let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+        let alice = cluster.person("alice");
+        let bob = cluster.person("bob");
         bob.register();
         let tail = bob.tail();
         let enough = Arc::new(AtomicBool::new(false));

@@ -23,7 +23,8 @@ fn why(cluster: &Cluster) -> Option<String> {
 #[ignore = "needs a MongoDB server: tests/all"]
 fn a_login_that_fails_for_a_while_ends_nothing() {
     let line = LateProxy::start(host_of(mongo_uri()));
-    let (address, name) = (line.address(), fresh_name("login"));
+    let address = line.address();
+    let name = fresh_name("login");
     let options = "authMechanism=PLAIN&directConnection=true";
     let url = format!("mongodb://bob:{PASSWORD}@{address}/{name}?{options}");
     line.refuse(&[SHUTDOWN, FAILED]);

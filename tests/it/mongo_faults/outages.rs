@@ -19,7 +19,8 @@ const SLOW: Duration = Duration::from_millis(100);
 fn a_leader_whose_database_is_too_slow_cut_or_unreachable_steps_down_and_recovers() {
     let mut servers = Servers::start();
     let chat = Chat::start(&servers.cluster);
-    let (both, back) = (&[From::Client, From::Server][..], &[From::Server][..]);
+    let both = &[From::Client, From::Server][..];
+    let back = &[From::Server][..];
     let troubles = [
         (both, Flow::Slow(TOO_SLOW)),
         (both, Flow::Cut),

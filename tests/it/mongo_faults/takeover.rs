@@ -30,7 +30,8 @@ impl Second {
         let mut conf = std::fs::read_to_string(servers.cluster.conf()).unwrap();
         for other in servers.others(node_id) {
             // Bypasses the proxies, so that they see none of its traffic.
-            let (host, own) = (servers.cluster.host(other), servers.cluster.address(other).ip());
+            let host = servers.cluster.host(other);
+            let own = servers.cluster.address(other).ip();
             conf = conf.replace(&format!("host = \"{host}\""), &format!("host = \"{own}\""));
         }
         let own = servers.cluster.address(node_id).ip();

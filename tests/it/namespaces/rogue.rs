@@ -49,7 +49,8 @@ impl Rogue {
             signer: None,
         };
         let keys = signed.then(|| NodeKeys::parse(&text, 1).unwrap());
-        let (one, two) = (Arc::clone(&heard), Arc::clone(&heard));
+        let one = Arc::clone(&heard);
+        let two = Arc::clone(&heard);
         // The sockets are open before the first client asks.
         let socket = on_its_host(|| UdpSocket::bind("0.0.0.0:7100").unwrap());
         let listener = on_its_host(|| TcpListener::bind("0.0.0.0:7101").unwrap());

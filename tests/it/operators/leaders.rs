@@ -64,7 +64,8 @@ fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
 #[test]
 fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     let cluster = Cluster::start(3);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let tail = bob.tail();
     alice.register();

@@ -125,7 +125,8 @@ fn the_leader_is_removed_after_it_has_handed_over() {
 fn an_order_that_is_not_committed_is_not_called_done() {
     let cluster = Cluster::setup().proxied().start(3);
     let old = cluster.healthy().node_id;
-    let (admin, host) = (cluster.admin(old).to_string(), cluster.host(1).to_string());
+    let admin = cluster.admin(old).to_string();
+    let host = cluster.host(1).to_string();
     cluster.paths().part(&[old], 3, Path::Swallow);
     let order = ["member", "add", "7", &host, "--client", "1", "--peer", "2", "--admin", &admin];
     let said = cluster.fails(75, &order);

@@ -108,7 +108,8 @@ fn an_unresolvable_host_is_added_only_when_forced() {
 #[test]
 fn the_leader_of_three_moves_under_load() {
     let cluster = Cluster::start(3);
-    let (leader, host) = (cluster.healthy().node_id, cluster.elsewhere(3));
+    let leader = cluster.healthy().node_id;
+    let host = cluster.elsewhere(3);
     let conf = cluster.conf_with(leader, host);
     moves_under_load(cluster, leader, &conf, &[&host.to_string()]);
 }
@@ -123,7 +124,8 @@ fn one_of_five_moves_to_a_host_name_under_load() {
     let is_free = |port: &u16| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok();
     let mut ports = (rand::random_range(10_000..20_000)..20_100).filter(is_free);
     let [client, peer] = [(); 2].map(|()| ports.next().unwrap().to_string());
-    let (old, conf) = (cluster.host(3), cluster.home().join("moved.conf"));
+    let old = cluster.host(3);
+    let conf = cluster.home().join("moved.conf");
     let text = std::fs::read_to_string(cluster.conf()).unwrap().replace(
         &format!("\"{old}\"\nlisten = \"{old}\"\nclient = 7101\npeer = 7201\nadmin = 7301"),
         &format!("\"localhost\"\nlisten = \"127.0.0.1\"\nclient = {client}\npeer = {peer}"),
@@ -133,9 +135,11 @@ fn one_of_five_moves_to_a_host_name_under_load() {
 }
 
 fn moves_under_load(mut cluster: Cluster, node_id: u32, conf: &Path, address: &[&str]) {
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
-    let (tail, writer) = (bob.tail(), Writer::start(&alice, "bob"));
+    let tail = bob.tail();
+    let writer = Writer::start(&alice, "bob");
     writer.more(20);
     let id = node_id.to_string();
     let order = [&["member", "address", id.as_str()], address].concat();

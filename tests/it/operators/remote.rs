@@ -86,7 +86,8 @@ fn an_operator_runs_the_cluster_from_another_machine_and_reads_without_a_majorit
 #[test]
 fn only_operators_get_in_and_only_they_read_who_tried() {
     let cluster = Cluster::start(1);
-    let (alice, bob) = (operator(&cluster, "alice"), cluster.person("bob"));
+    let alice = operator(&cluster, "alice");
+    let bob = cluster.person("bob");
     bob.register();
     assert!(run(&cluster, &bob, "registration closed", 77).contains("bob is not an operator"));
     run(&cluster, &bob, "events --kind audit", 77);
@@ -154,7 +155,8 @@ fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
     let why = Refusal::Disabled.to_string();
     assert!(run(&cluster, &alice, "user enable alice", 77).contains(&why));
     let mut older = Raw::connect(cluster.address(1), DeviceId([1; 16]));
-    let (name, password) = ("alice".to_owned(), "the password of alice".to_owned());
+    let name = "alice".to_owned();
+    let password = "the password of alice".to_owned();
     older.send(&ClientMsg::Login(Credentials { name, password, ..Credentials::default() }));
     let answer = older.until("the refusal", |message| match message {
         ServerMsg::Refused { refusal, text, .. } => Some((refusal, text)),

@@ -27,10 +27,13 @@ impl Writer {
         let mut child = command.spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut stdin = child.stdin.take().unwrap();
-        let (stop, acknowledged) = (Arc::new(AtomicBool::new(false)), Arc::default());
-        let (told, counted): (_, Arc<AtomicUsize>) = (Arc::clone(&stop), Arc::clone(&acknowledged));
+        let stop = Arc::new(AtomicBool::new(false));
+        let acknowledged = Arc::default();
+        let told = Arc::clone(&stop);
+        let counted: Arc<AtomicUsize> = Arc::clone(&acknowledged);
         let thread = std::thread::spawn(move || {
-            let (mut sent, mut longest) = (Vec::new(), Duration::ZERO);
+            let mut sent = Vec::new();
+            let mut longest = Duration::ZERO;
             while !told.load(Ordering::Relaxed) {
                 let text = format!("line {}", sent.len());
                 let begin = Instant::now();
@@ -93,7 +96,8 @@ fn restart_all(drains: bool) {
     cluster.healthy();
     let before = elected(&mut cluster);
     assert!(before > 0, "the logs tell who was elected");
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     alice.register();
     let tail = bob.tail();

@@ -54,7 +54,8 @@ fn equal_under_load(stores: Stores) {
     let mut cluster = stores.start(3);
     cluster.healthy();
     crate::hooks::create_ops(&cluster);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     bob.register();
     let old = alice.send("bob", &["old"; 4]);
     std::thread::scope(|scope| {

@@ -25,7 +25,8 @@ fn start_on(release: &Release) -> Cluster {
     for node_id in cluster.node_ids() {
         copy(&release.data.join(format!("n{node_id}")), &cluster.node(node_id).data);
         let host = cluster.host(node_id);
-        let (hooks, irc) = (format!("{host}:{HOOK_PORT}"), format!("{host}:{IRC_PORT}"));
+        let hooks = format!("{host}:{HOOK_PORT}");
+        let irc = format!("{host}:{IRC_PORT}");
         cluster.node(node_id).start(&["--copies", "2", "--hooks", &hooks, "--irc", &irc]);
     }
     cluster.leader();
@@ -41,7 +42,9 @@ fn keys_devices_messages_and_backups_still_open() {
         let mut cluster = start_on(&release);
         let data = release.data;
         let person = |name| stored_person(&cluster, &data, name);
-        let (alice, bob, carol) = (person("alice"), person("bob"), person("carol"));
+        let alice = person("alice");
+        let bob = person("bob");
+        let carol = person("carol");
         let unread = carol.tail().wait_for(1, SOON);
         assert_eq!(unread.len(), 1, "{unread:?}");
         assert_eq!(unread[0].from, "alice");

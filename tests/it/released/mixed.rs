@@ -49,7 +49,8 @@ fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
     west.trusts(east.address(1), &east.fingerprint());
     east.trusts(west.address(1), &west.fingerprint());
     rooms::create(&west, &["ops"]);
-    let (alice, bob) = (west.person("alice"), east.person("bob"));
+    let alice = west.person("alice");
+    let bob = east.person("bob");
     bob.register();
     let tail = bob.tail();
     alice.send("bob@east", &["before"]);
@@ -81,7 +82,8 @@ fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits() {
         west.trusts(east.address(1), &east.fingerprint());
         east.trusts(west.address(1), &west.fingerprint());
         rooms::create(&west, &["ops"]);
-        let (alice, bob) = (west.person("alice"), east.person("bob"));
+        let alice = west.person("alice");
+        let bob = east.person("bob");
         alice.send("#ops", &[]);
         bob.register();
         wait_until(SOON, "the room is shared", || {

@@ -20,10 +20,12 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         let bob = cluster.person("bob");
         alice.register();
         bob.register();
-        let (old_tail, tail) = (alice.tail(), bob.tail());
+        let old_tail = alice.tail();
+        let tail = bob.tail();
         let mut texts = Vec::new();
         let mut write = |step: &str| {
-            let (one, two) = (format!("{step}, old"), format!("{step}, new"));
+            let one = format!("{step}, old");
+            let two = format!("{step}, new");
             alice.send("bob", &[&one]);
             bob.send("alice", &[&two]);
             texts.extend([one, two]);

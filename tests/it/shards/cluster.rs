@@ -31,7 +31,8 @@ impl Sharded {
     pub fn start_with(setup: Setup, capacities: &[u32], copies: u32, more: Settings) -> Self {
         let mut cluster = Self::around(setup.of(capacities.len().try_into().unwrap()));
         for (node_id, capacity) in (1..).zip(capacities) {
-            let (capacity, copies) = (capacity.to_string(), copies.to_string());
+            let capacity = capacity.to_string();
+            let copies = copies.to_string();
             cluster
                 .set(node_id, &[&[("capacity", &*capacity), ("copies", &copies)], more].concat());
         }
@@ -81,7 +82,8 @@ impl Sharded {
         let first = self.settings[&1].clone();
         self.set(node_id, &first.iter().map(|(key, value)| (&**key, &**value)).collect::<Vec<_>>());
         self.set(node_id, &[("capacity", &capacity.to_string())]);
-        let (id, host) = (node_id.to_string(), self.host(node_id).to_string());
+        let id = node_id.to_string();
+        let host = self.host(node_id).to_string();
         self.eventually(&["member", "add", &id, &host]);
         self.node(node_id).start(&["--rejoin"]);
         self.eventually(&["member", "promote", &id]);
@@ -122,7 +124,8 @@ impl Sharded {
 
     /// The servers that hold a message.
     pub fn holders(&self, conversation: ConversationId, seq: u64) -> Vec<u32> {
-        let (servers, slot) = (self.map().servers, slot_of(conversation, seq));
+        let servers = self.map().servers;
+        let slot = slot_of(conversation, seq);
         servers.iter().filter(|one| one.held.contains(slot)).map(|one| one.node_id).collect()
     }
 

@@ -128,7 +128,8 @@ fn after_a_repair_the_other_original_copy_can_be_lost_too() {
 fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 1], 1, SHORT_LOG);
     let mut history = History::fill(&cluster, 24, 1);
-    let (held, first) = (cluster.part(3).held, history.messages.clone());
+    let held = cluster.part(3).held;
+    let first = history.messages.clone();
     outgrow_the_log(&cluster, &mut history, 1);
     let earlier = history.messages.clone();
     cluster.lose_disk(3);

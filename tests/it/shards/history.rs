@@ -32,7 +32,8 @@ pub struct History {
 impl History {
     /// Registers alice, with the password that `Cluster::person` gives her.
     pub fn empty(cluster: &Cluster, node_id: u32) -> Self {
-        let (name, password) = ("alice".to_owned(), "the password of alice".to_owned());
+        let name = "alice".to_owned();
+        let password = "the password of alice".to_owned();
         let own = Credentials { name, password, ..Credentials::default() };
         // A registration whose connection was lost may have succeeded.
         let mut tries =
@@ -81,11 +82,13 @@ impl History {
     pub fn connect(&self, cluster: &Cluster, node_id: u32) -> Raw {
         wait_until(SOON, &format!("alice logs in at server {node_id}"), || {
             let mut raw = Raw::connect_with(cluster.address(node_id), DEVICE, ROOMS | EDITS);
-            let (name, token) = ("alice".to_owned(), self.token.clone());
+            let name = "alice".to_owned();
+            let token = self.token.clone();
             raw.try_send(&ClientMsg::Token { name, token, signature: Bytes::new() }).ok()?;
             while !matches!(answer(&mut raw)?, ServerMsg::Authenticated { .. }) {}
             let have = self.rooms.iter().map(|room| (*room, self.last_seq(*room))).collect();
-            let (cluster, generation) = (raw.challenge.0, raw.generation);
+            let cluster = raw.challenge.0;
+            let generation = raw.generation;
             let cursor = Cursor { cluster, generation, positions: Vec::new() };
             raw.try_send(&ClientMsg::Resume { cursor, have }).ok()?;
             while !matches!(answer(&mut raw)?, ServerMsg::Ready(_)) {}
@@ -142,7 +145,9 @@ impl History {
     }
 
     fn try_send(&mut self, raw: &mut Raw, bodies: &[(Target, Body)]) -> Option<()> {
-        let (confirmed, mut next, mut runs) = (self.sent, self.sent + 1, Vec::new());
+        let confirmed = self.sent;
+        let mut next = self.sent + 1;
+        let mut runs = Vec::new();
         for run in bodies.chunk_by(|one, other| one.0 == other.0) {
             let bodies = run.iter().map(|(_, body)| body.clone()).collect();
             runs.push(SendRun { group: 0, first_number: next, to: run[0].0, bodies });
@@ -185,7 +190,8 @@ impl History {
     #[track_caller]
     pub fn read(&self, cluster: &Cluster, node_id: u32) -> Messages {
         wait_until(SOON, &format!("server {node_id} serves the history"), || {
-            let (mut raw, mut all) = (self.connect(cluster, node_id), Messages::new());
+            let mut raw = self.connect(cluster, node_id);
+            let mut all = Messages::new();
             for room in &self.rooms {
                 all.extend(fetch(&mut raw, *room, self.last_seq(*room))?);
             }
@@ -213,7 +219,8 @@ impl History {
 
 /// Reads a conversation up to a seq. `None` if the server asks to try again.
 pub fn fetch(raw: &mut Raw, conversation: ConversationId, to: u64) -> Option<Messages> {
-    let (mut from, mut all) = (1, Messages::new());
+    let mut from = 1;
+    let mut all = Messages::new();
     while from <= to {
         let fetch = Fetch { request: 1, conversation, from, to, current: false };
         raw.try_send(&ClientMsg::Fetch(fetch)).ok()?;

@@ -24,7 +24,8 @@ const CAPS: &str = "batch draft/chathistory draft/read-marker server-time";
 
 /// A new device of alice at [`EMPTY`], which is pushed all messages.
 fn new_device(cluster: &Sharded, history: &History) -> Raw {
-    let (address, device) = (cluster.address(EMPTY), DeviceId(rand::random()));
+    let address = cluster.address(EMPTY);
+    let device = DeviceId(rand::random());
     let mut raw = Raw::connect_with(address, device, ROOMS | EDITS | ACCOUNTS);
     raw.login("alice", PASSWORD);
     let cursor = Cursor { cluster: raw.challenge.0, generation: 1, positions: Vec::new() };
@@ -51,7 +52,8 @@ fn room_at(cluster: &Sharded, history: &History, node_id: u32) -> (ConversationI
 
 /// The pushes of a room up to a seq, which must have no gap.
 fn pushed(raw: &mut Raw, room: ConversationId, upto: u64) -> Vec<Run> {
-    let (mut all, mut next) = (Vec::new(), 1);
+    let mut all = Vec::new();
+    let mut next = 1;
     raw.until("the pushes of a room", |message| {
         let ServerMsg::Push { runs, .. } = message else { return None };
         for run in runs.into_iter().filter(|run| run.conversation == room) {
@@ -91,8 +93,8 @@ const fn by_id(conversation: ConversationId, message: MessageId) -> ClientMsg {
 
 /// Sends a room's first text again, as a client does that has missed its acknowledgement.
 fn resend(cluster: &Sharded, history: &History, room: ConversationId) -> Outcome {
-    let (mut raw, number) =
-        (history.connect(cluster, EMPTY), history.messages[&(room, 2)].0.number);
+    let mut raw = history.connect(cluster, EMPTY);
+    let number = history.messages[&(room, 2)].0.number;
     raw.say(Target::Conversation(room), number, &["again"]);
     raw.ack(number).outcomes[0].outcome
 }
@@ -105,11 +107,13 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
         cluster.holders(*room, 1) != cluster.holders(*room, RANGE_MESSAGES + 1)
     };
     let at = history.rooms.iter().position(is_split).unwrap();
-    let (room, to) = (history.rooms[at], Target::Conversation(history.rooms[at]));
+    let room = history.rooms[at];
+    let to = Target::Conversation(history.rooms[at]);
     let (id, first) = history.messages[&(room, 2)].clone();
     history.send(&cluster, 1, &vec![(to, Body::text("x")); RANGE_MESSAGES as usize]);
     history.send(&cluster, 1, &[(to, Body::edit("Résumé", id)), (to, Body::text("resume"))]);
-    let (irc, last) = (restart_with_irc(&mut cluster), history.last_seq(room));
+    let irc = restart_with_irc(&mut cluster);
+    let last = history.last_seq(room);
     history.check_all(&cluster);
 
     let mut raw = new_device(&cluster, &history);
@@ -133,7 +137,8 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
 #[test]
 fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
-    let (alice, bob) = (cluster.person("alice"), cluster.person("bob"));
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
     alice.register();
     bob.register();
     crate::rooms::create(&cluster, &["board", "--private", "--owner", "alice"]);
@@ -193,7 +198,8 @@ fn without_a_holder_clients_stay_write_and_catch_up_later() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     let irc = restart_with_irc(&mut cluster);
     let history = History::fill(&cluster, 16, 2);
-    let ((down, name), (up, _)) = (room_at(&cluster, &history, 1), room_at(&cluster, &history, 2));
+    let (down, name) = room_at(&cluster, &history, 1);
+    let (up, _) = room_at(&cluster, &history, 2);
     cluster.kill(1);
     cluster.leader();
 
@@ -279,7 +285,8 @@ fn a_page_brings_changes_that_another_server_holds() {
         cluster.holders(*room, 1) != cluster.holders(*room, RANGE_MESSAGES + 1)
     };
     let at = history.rooms.iter().position(is_split).unwrap();
-    let (room, to) = (history.rooms[at], Target::Conversation(history.rooms[at]));
+    let room = history.rooms[at];
+    let to = Target::Conversation(history.rooms[at]);
     let id = history.messages[&(room, 2)].0;
     let filler = |count| vec![(to, Body::text("x")); count];
     // In entries of their own: every server stores a row that has an edit.

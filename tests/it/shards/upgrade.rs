@@ -24,7 +24,8 @@ fn five_released_servers_share_their_history_once_the_last_one_is_upgraded() {
     let mut raw = history.connect(&cluster, 1);
     let to = ["alice", "bob", "carol"].map(|name| Target::User(raw.lookup(name)));
     history.send(&cluster, 1, &to.map(|to| (to, Body::text("before the upgrade"))));
-    let (tail, writer) = (bob.tail(), Writer::start(&carol, "bob"));
+    let tail = bob.tail();
+    let writer = Writer::start(&carol, "bob");
     for node_id in cluster.node_ids() {
         history.write(&cluster, node_id, 20);
         writer.more(10);

@@ -1,11 +1,11 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::bench::trials::{ClusterControl, DiskUse};
 use crate::cli::operate::{self, AdminReply, args::AdminArgs};
 use crate::demo::servers::Servers;
-use crate::wire::message::ServerAddress;
 use anyhow::bail;
 use async_trait::async_trait;
+use rustchat_bench::trials::{ClusterControl, DiskUse};
+use rustchat_wire::message::ServerAddress;
 use serde_json::{Value, json};
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;

@@ -6,17 +6,17 @@ mod cluster_control;
 
 use super::cluster::{start, wait_for_leader};
 use super::{files, plan, progress, show};
-use crate::bench::Job;
-use crate::bench::trials::{connections, failover, history, links, presence, shards};
 use crate::cli::outcome::End;
-use crate::client::Finding;
-use crate::client::security::Security;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
     ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
     ShardsArgs, TrialArgs,
 };
+use rustchat_bench::Job;
+use rustchat_bench::trials::{connections, failover, history, links, presence, shards};
+use rustchat_client::Finding;
+use rustchat_net::security::Security;
 use std::time::Duration;
 
 /// Default number of messages between clusters: 2,000 to each of five others.
@@ -177,7 +177,8 @@ async fn start_cluster_as(
     args: &OwnServersArgs,
     layout: Layout,
 ) -> anyhow::Result<(Servers, Finding)> {
-    let (cluster, plain) = (CLUSTER.to_owned(), args.insecure_plain);
+    let cluster = CLUSTER.to_owned();
+    let plain = args.insecure_plain;
     let layout = Layout { cluster, plain, admin: true, ..layout };
     let stores = vec![StoreUrl::Embedded; args.servers as usize];
     let (servers, finding) = start(&layout, &stores, Security { plain, ..Security::default() })?;

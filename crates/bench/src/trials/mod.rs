@@ -1,0 +1,14 @@
+//! The long jobs. They need their own servers, since they kill them, fill them with data, or link
+//! several clusters.
+
+mod cluster_control;
+pub mod connections;
+pub mod failover;
+pub mod history;
+pub mod links;
+mod numbers;
+pub mod presence;
+mod probe;
+pub mod shards;
+
+pub use cluster_control::{ClusterControl, DiskUse};

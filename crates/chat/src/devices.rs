@@ -1,0 +1,179 @@
+//! Registrations, additional devices and logins. Each login fences the previous one: only a
+//! device's latest session may act for it, whichever servers the others are on. A repeated command
+//! gets the same answer as the first, so that a client may retry after a lost answer.
+
+use super::changes::Changes;
+use super::command::{AddDevice, Attach, Register};
+use super::event::Event;
+use super::ids::{DeviceId, LoginId, UserId};
+use super::name::UserName;
+use super::refusal::Refusal;
+use super::state::{Device, State};
+use super::write::{self, User};
+
+/// A device as requested by a registration or by a login with the password.
+struct DeviceRequest<'a> {
+    user: UserId,
+    id: DeviceId,
+    token_hash: [u8; 32],
+    key: &'a bytes::Bytes,
+    session: LoginId,
+    after: u64,
+}
+
+impl State {
+    pub(super) fn register(&mut self, changes: &mut Changes, at_ms: u64, r: &Register) {
+        let result = self.try_register(changes, at_ms, r);
+        self.emit_login_result(changes, r.device, r.session, result);
+    }
+
+    pub(super) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
+        // Users of other clusters have no password here.
+        let result = match self.active_user(add.user) {
+            Err(refusal) => Err(refusal),
+            // The password has changed since it was verified.
+            Ok(user) if user.passwords != add.passwords => Err(Refusal::BadCredentials),
+            Ok(_) => {
+                let user = add.user;
+                let id = add.device;
+                let token_hash = add.token_hash;
+                let key = &add.device_key;
+                let session = add.session;
+                let after = add.after;
+                let wanted = DeviceRequest { user, id, token_hash, key, session, after };
+                self.put_device(changes, at_ms, &wanted)
+            }
+        };
+        self.emit_login_result(changes, add.device, add.session, result);
+    }
+
+    pub(super) fn attach(&mut self, changes: &mut Changes, at_ms: u64, attach: &Attach) {
+        let is_active = self.owner(attach.device).is_some_and(|id| self.active_user(id).is_ok());
+        let result = match self.devices.get_mut(&attach.device) {
+            None => Err(Refusal::UnknownDevice),
+            Some(device) if device.row.revoked || device.row.hook().is_some() => {
+                Err(Refusal::UnknownDevice)
+            }
+            Some(device) if device.row.token_hash != attach.token_hash => {
+                Err(Refusal::BadCredentials)
+            }
+            Some(_) if !is_active => Err(Refusal::Disabled),
+            Some(device) => {
+                let result = log_in(&mut device.row, at_ms, attach.session, attach.after);
+                if result.is_ok() {
+                    changes.devices.insert(attach.device);
+                }
+                result
+            }
+        };
+        self.emit_login_result(changes, attach.device, attach.session, result);
+    }
+
+    fn try_register(
+        &mut self,
+        changes: &mut Changes,
+        at_ms: u64,
+        r: &Register,
+    ) -> Result<(), Refusal> {
+        let name = UserName::exact(&r.name).map_err(|_| Refusal::NameInvalid)?;
+        if let Some(&owner) = self.names.get(&name) {
+            let known = self.devices.get(&r.device);
+            let repeated =
+                known.is_some_and(|d| d.row.user == owner && d.row.token_hash == r.token_hash);
+            return if repeated { Ok(()) } else { Err(Refusal::NameTaken) };
+        }
+        if self.devices.contains_key(&r.device) {
+            return Err(Refusal::DeviceTaken);
+        }
+        self.free_name(&r.name)?;
+        self.admit(r)?;
+        let id = self.next_user();
+        let password_hash = r.password_hash.clone();
+        self.put_user(changes, User { password_hash, ..User::new(id, name, at_ms) });
+        let token_hash = r.token_hash;
+        let key = &r.device_key;
+        let session = r.session;
+        let wanted = DeviceRequest { user: id, id: r.device, token_hash, key, session, after: 0 };
+        let added = self.put_device(changes, at_ms, &wanted);
+        self.join_default_rooms(changes, id);
+        added
+    }
+
+    fn put_device(
+        &mut self,
+        changes: &mut Changes,
+        at_ms: u64,
+        wanted: &DeviceRequest<'_>,
+    ) -> Result<(), Refusal> {
+        let DeviceRequest { user, id, token_hash, key, session, after } = *wanted;
+        let fresh = || write::Device {
+            id,
+            user,
+            token_hash,
+            key: key.clone(),
+            added_at_ms: at_ms,
+            epoch: 0,
+            session: LoginId::default(),
+            seen_at_ms: 0,
+            revoked: false,
+            replayed: 0,
+            token: None,
+        };
+        let known = self.devices.get(&id).map(|device| device.row.clone());
+        let (mut row, after) = known.map_or_else(|| (fresh(), 0), |row| (row, after));
+        if row.user != user || row.hook().is_some() {
+            return Err(Refusal::DeviceTaken);
+        }
+        log_in(&mut row, at_ms, session, after)?;
+        row.token_hash = token_hash;
+        row.revoked = false;
+        row.key.clone_from(key);
+        self.insert_device(changes, row);
+        Ok(())
+    }
+
+    /// Emits the result of a login. Emits nothing for a repeated login that a later one has
+    /// replaced.
+    fn emit_login_result(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        session: LoginId,
+        result: Result<(), Refusal>,
+    ) {
+        match (result, self.devices.get(&device)) {
+            (Ok(()), Some(Device { row, .. })) => {
+                if row.session == session {
+                    let user = row.user;
+                    let epoch = row.epoch;
+                    changes.events.push(Event::Attached { device, user, session, epoch });
+                    self.skip_lost_numbers_of_irc(changes, device);
+                }
+            }
+            (Ok(()), None) => {}
+            (Err(refusal), _) => {
+                changes.events.push(Event::DeviceRefused { device, session, refusal });
+            }
+        }
+    }
+}
+
+/// Makes this login the device's current one, unless another login was applied since it was
+/// proposed. Logins from versions without login IDs do not fence the previous session.
+fn log_in(
+    row: &mut write::Device,
+    at_ms: u64,
+    session: LoginId,
+    after: u64,
+) -> Result<(), Refusal> {
+    if session == LoginId::default() || session == row.session {
+        return Ok(());
+    }
+    if row.epoch != after {
+        return Err(Refusal::Overtaken);
+    }
+    row.epoch += 1;
+    row.session = session;
+    row.seen_at_ms = at_ms;
+    Ok(())
+}

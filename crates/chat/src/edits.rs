@@ -1,0 +1,168 @@
+//! Permissions for edits, deletions and reactions. Each of these is a message that refers to a
+//! target message. The state does not hold the target, but knows whose device sent it.
+
+use super::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
+use super::link::{KNOWS_EDITS, Link};
+use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run};
+use super::note::Note;
+use super::refusal::Refusal;
+use super::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
+use super::write::RoomRole;
+use crate::limits;
+
+/// The sender of a body.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Origin {
+    pub user: UserId,
+    pub device: DeviceId,
+    /// The body's send number.
+    pub number: u64,
+}
+
+impl State {
+    /// Whether the body changes another message, which never counts as unread. Before
+    /// [`EDITS_FORMAT`] no body does.
+    pub(super) const fn is_change(&self, body: &Body) -> bool {
+        self.meta.format >= EDITS_FORMAT && body.is_change()
+    }
+
+    /// Checks whether the sender may change another message in this way. Other bodies pass.
+    pub(super) fn may_change(
+        &self,
+        id: ConversationId,
+        from: Origin,
+        body: &Body,
+    ) -> Result<(), Refusal> {
+        let Some(message) = body.refers_to.filter(|_| self.is_change(body)) else { return Ok(()) };
+        if !self.has_edits_everywhere(id) {
+            return Err(Refusal::NoEditsThere);
+        }
+        if message.group == Group::MAX && self.is_copy(id) {
+            // A copy assigns such IDs to messages from third clusters.
+            return Err(Refusal::ThirdCluster);
+        }
+        let is_moderator =
+            || self.rooms.get(&id).is_some_and(|room| room.role(from.user) >= RoomRole::Moderator);
+        if body.kind == KIND_DELETION && self.is_deletable_note(id, message) {
+            // The state does not know a note's author.
+            return if is_moderator() { Ok(()) } else { Err(Refusal::NotAllowed) };
+        }
+        let author = self.author(from, message).ok_or(Refusal::NoSuchMessage)?;
+        if !self.is_known_everywhere(id, author) {
+            return Err(Refusal::ThirdCluster);
+        }
+        match body.kind {
+            KIND_EDIT if author != from.user => Err(Refusal::NotAuthor),
+            KIND_DELETION if author != from.user && !is_moderator() => Err(Refusal::NotAuthor),
+            KIND_REACTION if !is_short(body) => Err(Refusal::BodySize),
+            KIND_EDIT | KIND_DELETION | KIND_REACTION => Ok(()),
+            // Only servers write the tombstone of a change.
+            _ => Err(Refusal::Protocol),
+        }
+    }
+
+    /// Whether this is the ID of a note in a room of this cluster, in a format that can delete it.
+    pub fn is_deletable_note(&self, id: ConversationId, message: MessageId) -> bool {
+        let Some(room) = self.rooms.get(&id) else { return false };
+        // The rest of the device's ID is the generation, which may be an earlier one.
+        let is_of_room = message.device.0.starts_with(&id.0.to_be_bytes());
+        self.meta.format >= SAFEGUARDS_FORMAT
+            && room.row.original.is_none()
+            && message.group == Group::MAX
+            && is_of_room
+            && (1..=room.row.last_seq).contains(&message.number)
+    }
+
+    /// Makes the deletions of notes in a run for a copy refer to the copy's notes, whose IDs have
+    /// its own seqs. The run begins at `owners_seq` in the owner's room, and a note is as far before
+    /// it in both.
+    pub(super) fn refer_to_copied_notes(&self, run: &mut Run, owners_seq: u64) {
+        if self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        let origin = self.meta.cluster;
+        let device = self.note_device(run.conversation);
+        for body in run.bodies.iter_mut().filter(|body| body.kind == KIND_DELETION) {
+            let Some(note) = body.refers_to.as_mut().filter(|id| id.group == Group::MAX) else {
+                continue;
+            };
+            let distance = owners_seq.saturating_sub(note.number);
+            let number = run.first_seq.saturating_sub(distance);
+            *note = MessageId { origin, device, group: Group::MAX, number };
+        }
+    }
+
+    /// Whether a user who may not write for this reason may still delete messages: in a moderated
+    /// or archived room, or with a deleted user.
+    pub(super) fn may_still_delete(&self, refusal: Refusal) -> bool {
+        matches!(refusal, Refusal::NotAllowed | Refusal::NoSuchUser)
+            || (refusal == Refusal::Archived && self.meta.format >= SAFEGUARDS_FORMAT)
+    }
+
+    /// Whether all other clusters in a conversation support edits.
+    pub(super) fn has_edits_everywhere(&self, id: ConversationId) -> bool {
+        let has_edits = |link: &Link| link.features & KNOWS_EDITS != 0;
+        if let Some(remote) = self.remote_member(id) {
+            return self.link_of(remote).is_some_and(has_edits);
+        }
+        let Some(room) = self.rooms.get(&id) else { return true };
+        let owner = room.row.original.map(|original| original.link);
+        let mut others = room.row.shared.iter().copied().chain(owner);
+        others.all(|number| self.links.get(&number).is_some_and(has_edits))
+    }
+
+    /// Whether this user's messages have the same IDs in all clusters that share a room. A guest's
+    /// messages keep their IDs only in the owning cluster and in the guest's own.
+    fn is_known_everywhere(&self, id: ConversationId, author: UserId) -> bool {
+        let home = self.link_of(author).map(|link| link.number);
+        let shared = self.rooms.get(&id).map_or(&[][..], |room| room.row.shared.as_slice());
+        home.is_none_or(|home| shared.iter().all(|number| *number == home))
+    }
+
+    /// The user whose device has sent this message; `None` if no device has. `from` is the message
+    /// being checked: of its device's messages, only earlier ones count as sent.
+    fn author(&self, from: Origin, message: MessageId) -> Option<UserId> {
+        let known = self.devices.get(&message.device)?;
+        let last = if message.device == from.device {
+            from.number.saturating_sub(1)
+        } else {
+            known.sent.get(&message.group).map_or(0, |sent| sent.last_number)
+        };
+        let is_sent = message.group == 0 && (1..=last).contains(&message.number);
+        is_sent.then_some(known.row.user)
+    }
+
+    /// The body to store for a message from a user of another cluster. A change that they may not
+    /// make becomes a tombstone, so it has no effect but still occupies a seq.
+    pub(super) fn imported_body(&self, sender: UserId, body: &Body) -> Body {
+        let is_own = |message: MessageId| self.owner(message.device) == Some(sender);
+        let is_allowed = match body.kind {
+            KIND_EDIT | KIND_DELETION => body.refers_to.is_some_and(is_own),
+            KIND_REACTION => is_short(body),
+            _ => true,
+        };
+        if is_allowed || !self.is_change(body) { body.clone() } else { body.deleted() }
+    }
+}
+
+impl Body {
+    /// Whether a change of this kind has an effect on this stored body, which has the ID `id`.
+    /// Deleting a message again counts as one: the text is gone.
+    #[must_use]
+    pub fn is_affected_by(&self, kind: u32, id: MessageId) -> bool {
+        let is_note = id.group == Group::MAX && self.kind == KIND_NOTE;
+        match kind {
+            KIND_DELETION if is_note => Note::has_free_text(self),
+            KIND_DELETION => self.has_content() || self.is_deleted(),
+            KIND_EDIT => self.has_content() && !self.is_change(),
+            _ => self.has_content(),
+        }
+    }
+}
+
+/// False for a reaction that is too long. A body that refers to no message is not a reaction,
+/// whatever its kind.
+pub(super) fn is_short(body: &Body) -> bool {
+    let is_reaction = body.kind == KIND_REACTION && body.refers_to.is_some();
+    !is_reaction || body.data.len() <= limits::REACTION_BYTES
+}

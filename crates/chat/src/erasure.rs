@@ -1,0 +1,95 @@
+//! Deletes the messages of a user who is about to be deleted. The state holds no messages, so a
+//! server looks them up in the history. Apply writes ordinary deletions in the user's name, which
+//! reach stores, clients and linked clusters like any other.
+
+use super::changes::Changes;
+use super::command::Erase;
+use super::ids::{ConversationId, DeviceId, MessageId, UserId};
+use super::message::Body;
+use super::refusal::Refusal;
+use super::state::State;
+use super::write::{Device, UserStatus};
+use std::collections::BTreeSet;
+
+impl State {
+    /// The conversations and rooms in which a user may have written, including through a hook.
+    #[must_use]
+    pub fn conversations_ever_used_by(&self, user: UserId) -> BTreeSet<ConversationId> {
+        let direct = self.conversations_of(user).map(|direct| direct.row.id);
+        let rooms = self.rooms.values().filter(|room| room.member(user).is_some());
+        let hooks = self.devices_of(user).filter_map(|known| known.row.hook());
+        direct.chain(rooms.map(|room| room.row.id)).chain(hooks).collect()
+    }
+
+    /// The device that sent a user's earlier [`Erase`] commands: it is revoked and has never logged
+    /// in. The user's own devices are not used, because their clients would not know of the send
+    /// numbers that the deletions consume.
+    #[must_use]
+    pub fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
+        self.owned.get(&user)?.unused.first().copied()
+    }
+
+    /// Checks whether a user's messages in a conversation can be deleted from here.
+    pub fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
+        if !self.has_edits_everywhere(id) {
+            return Err(Refusal::NoEditsThere);
+        }
+        match self.room(id) {
+            // The cluster that owns the room decides, as for any deletion by a member.
+            Some(_) if self.is_copy(id) => match self.may_post(user, id) {
+                Err(Refusal::NotAllowed) => Ok(()),
+                result => result,
+            },
+            Some(_) => Ok(()),
+            None => self.markers(user, id).map(drop).ok_or(Refusal::NotMember),
+        }
+    }
+
+    /// The command's result, derived from the state; `None` while it can still be applied.
+    #[must_use]
+    pub fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
+        let known = self.device(erase.device).filter(|known| known.row.user == erase.user);
+        if known.is_some_and(|known| known.row.session.0 == erase.change.0) {
+            return Some(Ok(()));
+        }
+        self.check_erase(erase).err().map(Err)
+    }
+
+    fn check_erase(&self, erase: &Erase) -> Result<(), Refusal> {
+        let account = &self.local_user(erase.user)?.account;
+        if account.status != UserStatus::Disabled || account.version != erase.version {
+            return Err(Refusal::UserChanged);
+        }
+        if self.device(erase.device).is_some() && self.eraser_of(erase.user) != Some(erase.device) {
+            return Err(Refusal::DeviceTaken);
+        }
+        // The state does not know a note's author: the server has read it in the history.
+        let is_own = |message: &MessageId| {
+            self.owner(message.device) == Some(erase.user)
+                || self.is_deletable_note(erase.conversation, *message)
+        };
+        if !erase.messages.iter().all(is_own) {
+            return Err(Refusal::NotAuthor);
+        }
+        self.may_erase(erase.user, erase.conversation)
+    }
+
+    pub(super) fn erase(&mut self, changes: &mut Changes, erase: &Erase) {
+        if self.erase_outcome(erase).is_some() {
+            return;
+        }
+        if self.device(erase.device).is_none() {
+            let row = Device::without_login(erase.device, erase.user, self.meta.last_at_ms);
+            self.insert_device(changes, Device { seen_at_ms: 0, ..row });
+        }
+        let known = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));
+        let Some((user, device)) = known else { return };
+        user.account.version = erase.version.saturating_add(1);
+        // Records the request's ID as the device's login ID.
+        device.row.session.0 = erase.change.0;
+        changes.users.insert(erase.user);
+        changes.devices.insert(erase.device);
+        let bodies: Vec<Body> = erase.messages.iter().copied().map(Body::deletion).collect();
+        self.post_as(changes, erase.device, erase.conversation, &bodies);
+    }
+}

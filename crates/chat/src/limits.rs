@@ -1,0 +1,509 @@
+//! The program's limits, with their units and reasons.
+
+use std::time::Duration;
+
+/// Largest message body, in bytes.
+pub const BODY_BYTES: usize = 16 * 1024;
+/// Largest reaction to a message, in bytes: room for an emoji of several parts, or a word.
+pub const REACTION_BYTES: usize = 64;
+/// Refused messages that a device may leave unconfirmed in a group. Bounds the state that is kept
+/// for it.
+pub const REFUSALS: usize = 64;
+/// Messages of a device that may be in flight without an acknowledgement.
+pub const WINDOW_MESSAGES: u32 = 4096;
+/// Bytes of message bodies of a device that may be in flight without an acknowledgement.
+pub const WINDOW_BYTES: u32 = 1024 * 1024;
+
+/// Largest frame from a client that has not logged in, in bytes.
+pub const FRAME_BEFORE_LOGIN: usize = 4 * 1024;
+/// Largest frame from a client after login, in bytes: a full batch and its envelope.
+pub const FRAME_CLIENT: usize = 320 * 1024;
+/// Largest frame from a server to a client, in bytes.
+pub const FRAME_SERVER: usize = 1024 * 1024;
+/// Largest frame between two servers, in bytes: small, so that bulk never delays a heartbeat.
+pub const FRAME_PEER: usize = 64 * 1024;
+/// Largest message between two servers, put together from fragments, in bytes.
+pub const MESSAGE_PEER: usize = 8 * 1024 * 1024;
+/// A read buffer grows by at most this much ahead of the bytes received.
+pub const READ_STEP: usize = 16 * 1024;
+
+/// A frame's payload of at least this many bytes is shared between its receivers, not copied.
+pub const OUT_SHARED: usize = 4 * 1024;
+/// Smaller outgoing frames are collected in buffers of about this many bytes.
+pub const OUT_PIECE: usize = 16 * 1024;
+
+/// Messages in one entry of the log.
+pub const ENTRY_MESSAGES: usize = 512;
+/// Bytes of commands in one entry of the log, unless one command alone is larger.
+pub const ENTRY_BYTES: usize = 256 * 1024;
+/// An entry with fewer messages waits for those in flight, and collects further messages meanwhile.
+/// The fixed cost of an entry, syncs and wake-ups on every server, outweighs that of this many
+/// messages.
+pub const SMALL_ENTRY_MESSAGES: usize = 64;
+/// Entries proposed and not yet committed.
+pub const ENTRIES_IN_FLIGHT: usize = 16;
+/// Entries applied in one write of the state.
+pub const APPLY_ENTRIES: usize = 64;
+/// Bytes of commands applied in one write of the state, unless one entry alone is larger.
+pub const APPLY_BYTES: usize = 1024 * 1024;
+/// Largest step from the time in one entry to that in the next when the leader's clock jumps.
+pub const CLOCK_JUMP: Duration = Duration::from_secs(5);
+/// Events that a server keeps in memory. The same number of election details is kept separately.
+pub const EVENTS: usize = 2048;
+/// Events that a server returns at a time.
+pub const EVENTS_PAGE: usize = 512;
+/// How long events are kept on disk.
+pub const EVENTS_TIME: Duration = Duration::from_secs(7 * 86_400);
+/// Bytes of one file of events. There are two files of each kind.
+pub const EVENTS_FILE: u64 = 1024 * 1024;
+/// Callers that may wait for one node's quorum reads.
+pub const READS_WAITING: usize = 4096;
+/// Deadline of a quorum read.
+pub const READ_TIME: Duration = Duration::from_secs(5);
+/// Bytes of rows in one page of a snapshot, unless one value alone is larger.
+pub const SNAPSHOT_PAGE: usize = 512 * 1024;
+/// Deadline for sending a backup.
+pub const BACKUP_TIME: Duration = Duration::from_secs(6 * 3600);
+/// Largest piece of a backup, in bytes. It is a page of a snapshot, which may be larger than
+/// `SNAPSHOT_PAGE` because of one value.
+pub const BACKUP_PIECE: usize = 64 * 1024 * 1024;
+/// User and conversation numbers that a recovery may skip. Bounded, so that numbers never run out.
+pub(crate) const RECOVERY_SKIP: u64 = 1 << 40;
+/// Earlier IDs of a cluster, one for each restore from a backup. Its users keep these IDs, so none
+/// is forgotten. Bounded, because they are in a row that each entry writes.
+pub const FORMER_CLUSTERS: usize = 64;
+/// Versions up to 0.2.0 cannot read more earlier IDs than this.
+pub const FORMER_CLUSTERS_OF_OLD_PROGRAMS: usize = 8;
+/// Other clusters that are known, including those that were only discovered.
+pub const LINKS: usize = 64;
+/// Bytes that are kept of the name that another cluster announces.
+pub const ANNOUNCED_NAME: usize = 64;
+/// Longest host name in DNS, in bytes.
+pub const HOST_NAME: usize = 253;
+/// How often the leader searches for other clusters.
+pub const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
+/// A cluster that keeps answering is recorded again after this time.
+pub const ANNOUNCEMENT_REFRESH: Duration = Duration::from_secs(60);
+/// A cluster that was only discovered is forgotten after this time of silence.
+pub const LINK_FORGET: Duration = Duration::from_secs(600);
+/// An address at which another cluster answered is checked again after this time.
+pub const PROBE_INTERVAL: Duration = Duration::from_secs(20);
+/// Addresses that are checked at a time.
+pub const PROBES_AT_ONCE: usize = 4;
+/// Untrusted clusters logged per discovery round. Bounded, since anyone can announce one.
+pub const ANNOUNCEMENTS_PER_ROUND: usize = 8;
+/// Servers that are remembered of one other cluster.
+pub const LINK_SERVERS: usize = 16;
+/// Users, devices and conversations that one other cluster may create here.
+pub(crate) const LINK_ROWS: u64 = 1_000_000;
+/// Ranges of unread messages that a conversation with a user of another cluster remembers, half of
+/// them for each of the two users.
+pub(crate) const UNSEEN_RUNS: usize = 128;
+/// Messages in one export to another cluster.
+pub(crate) const EXPORT_MESSAGES: usize = 512;
+/// Bytes of bodies in one export, unless one body alone is larger.
+pub(crate) const EXPORT_BYTES: usize = 64 * 1024;
+/// Exports in one answer to another cluster.
+pub const EXPORTS_PER_FRAME: usize = 4_096;
+/// Bytes of exports in one answer to another cluster, unless one alone is larger. They become one
+/// entry of that cluster's log.
+pub const EXPORTS_BYTES: u32 = 256 * 1024;
+/// Deadline for a connection to another cluster. After it the connection is tried again.
+pub const LINK_CONNECT: Duration = Duration::from_secs(3);
+/// A pull that finds nothing is answered after this time. So an idle link costs little, and a lost
+/// connection is noticed within this time.
+pub const LINK_WAIT: Duration = Duration::from_secs(4);
+/// The longest time that a pull may wait for exports.
+pub const LINK_WAIT_MAX: Duration = Duration::from_secs(30);
+/// Deadline for an answer of another cluster, after the wait that the pull asked for.
+pub const LINK_ANSWER: Duration = Duration::from_secs(4);
+/// Deadline for applying a proposal for another cluster. After it the proposal is repeated.
+pub const LINK_COMMIT: Duration = Duration::from_secs(3);
+/// The shortest wait before a connection to another cluster is tried again.
+pub const LINK_RETRY: Duration = Duration::from_millis(200);
+/// The longest wait before a connection to another cluster is tried again.
+pub const LINK_RETRY_MAX: Duration = Duration::from_secs(5);
+/// Bytes per second that another cluster may read on one connection.
+pub const LINK_BYTES_PER_SECOND: f64 = 32.0 * 1024.0 * 1024.0;
+/// Guest devices of one other cluster on one server, and devices of this cluster that another
+/// cluster relays to one server.
+pub const GUESTS_PER_LINK: usize = 1024;
+/// Like `GUESTS_PER_LINK`, for one user.
+pub const GUESTS_PER_USER: usize = 16;
+/// Bytes that are buffered between a guest and its own cluster, in each direction, in addition to
+/// the buffers of the two connections.
+pub const COPY_BUFFER: usize = 16 * 1024;
+/// How long a device's certificate for other clusters is valid.
+pub const CERTIFICATE_TIME: Duration = Duration::from_secs(30 * 86_400);
+/// A device requests a new certificate when its own is valid for less than this.
+pub const CERTIFICATE_RENEW: Duration = Duration::from_secs(23 * 86_400);
+/// Commands that may wait at the leader for a log entry.
+pub const PROPOSALS: usize = 4096;
+/// Bytes of the waiting commands.
+pub const PROPOSAL_BYTES: usize = 16 * 1024 * 1024;
+
+/// Bytes that an entry counts towards the next snapshot in addition to its payload: several times
+/// the memory that it uses until it is purged (about 450 bytes). So one-message entries trigger a
+/// snapshot about every 20,000 entries, before they use tens of MiB.
+pub const LOG_ENTRY_COST: u64 = 3_000;
+/// Bytes of one file of the log. The entries of the newest file stay in memory, so this bounds
+/// memory as well.
+pub const LOG_FILE_BYTES: usize = 8 * 1024 * 1024;
+/// Log bytes after which the next snapshot is built.
+pub const SNAPSHOT_LOG_BYTES: u64 = 64 * 1024 * 1024;
+
+/// The embedded store writes committed rows to its tables this long after its last write. So rows
+/// that every entry changes are written only once.
+pub const WRITE_BUFFER_INTERVAL: Duration = Duration::from_millis(20);
+/// Bytes of committed rows that the embedded store writes without waiting for that pause.
+pub const WRITE_BUFFER_STEP: usize = 1024 * 1024;
+/// The tables' journal is synced after this many bytes. Syncing megabytes at once would also delay
+/// the log, which is on the same disk.
+pub const WRITE_BUFFER_SYNC: usize = 256 * 1024;
+/// Bytes of rows that may wait while others are written. Beyond this the next commit waits.
+pub const WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
+
+/// Deadline of one request to a database. After it the request is repeated.
+pub const STORE_ATTEMPT: Duration = Duration::from_secs(2);
+/// A database that gives no clear answer for this long is unavailable.
+pub const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a process renews its ownership of a database.
+pub const STORE_LEASE_RENEWAL: Duration = Duration::from_millis(500);
+/// Ownership lease, counted from the last successful renewal request. Longer than
+/// `STORE_LEASE_RENEWAL` and the slowest answer together.
+pub const STORE_LEASE: Duration = Duration::from_secs(3);
+/// An owner that is silent for this long may be replaced. Longer than `STORE_LEASE` and
+/// `PEER_SILENCE` together, so that no message of the old owner still reaches another server.
+pub const STORE_CLAIM_WATCH: Duration = Duration::from_secs(5);
+/// Pause between two flushes of the state to a database, unless a caller waits for the flush.
+pub const STORE_FLUSH_PAUSE: Duration = Duration::from_millis(20);
+/// Log writes that may wait for a database.
+pub const STORE_QUEUE: usize = 4096;
+/// Log entries that are written to a database together.
+pub const STORE_GROUP: usize = 1024;
+/// Bytes of entries that are written to a database together, unless one entry alone is larger.
+pub const STORE_GROUP_BYTES: usize = 8 * 1024 * 1024;
+/// Bytes of the newest log entries kept in memory beside a database.
+pub const STORE_LOG_CACHE: usize = 16 * 1024 * 1024;
+/// Applied entries that a database has not stored yet. Beyond this the next entry waits.
+pub const STORE_BACKLOG: usize = 2048;
+/// Bytes of the rows of these entries.
+pub const STORE_BACKLOG_BYTES: usize = 16 * 1024 * 1024;
+
+/// Sessions per server, logged in or not.
+pub const SESSIONS: usize = 20_000;
+/// Those among them that are logged in as one user.
+pub const USER_SESSIONS: usize = SESSIONS / 10;
+/// Pending logins per server.
+pub const PENDING_LOGINS: usize = 512;
+/// Pending logins from one IPv4 address or one IPv6 /64. Many users may share an address. Eight
+/// addresses can use up `PENDING_LOGINS`.
+pub const PENDING_LOGINS_PER_ADDRESS: usize = 64;
+/// Connections over the limit that get an answer that asks them to retry. Few, because each costs a
+/// handshake while the server is already full. Further ones are closed without an answer.
+pub const REJECTED_CONNECTIONS: usize = 16;
+/// Events that may wait for one session. Beyond this the session catches up from the store.
+pub const SESSION_EVENTS: usize = 64;
+/// Bytes that may wait for one client's socket. Beyond this nothing more is encoded or read for the
+/// client. Small, because a client that has stopped reading costs this much, in addition to one
+/// page of history. For clients that read, the kernel holds more than this in transit anyway.
+pub const SESSION_OUT_BYTES: usize = 64 * 1024;
+/// Deadline for hello, login and registration together.
+pub const LOGIN_TIME: Duration = Duration::from_secs(10);
+/// The part of that time within which the client must identify itself. Until then the server only
+/// waits for it.
+pub const LOGIN_STEP_TIME: Duration = Duration::from_secs(5);
+/// A frame from a client must be complete this long after its first byte. In a long frame, the
+/// bytes must not pause for longer than this.
+pub const FRAME_TIME: Duration = Duration::from_secs(10);
+/// A frame of more than this many bytes is long and has more time, for slow connections.
+pub const FRAME_LONG: usize = 64 * 1024;
+/// A long frame must be complete this long after its first byte.
+pub const FRAME_TIME_LONG: Duration = Duration::from_secs(30);
+/// A client that sends nothing for this long is disconnected. Clients ping every 15 s.
+pub const CLIENT_SILENCE: Duration = Duration::from_secs(60);
+/// A client that reads nothing for this long, although data waits for it, is disconnected.
+pub const CLIENT_WRITE_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// A client whose buffer stays full for this long is disconnected, even if it reads a byte now and
+/// then.
+pub const CLIENT_SLOW: Duration = Duration::from_secs(600);
+
+/// A connection between servers that is silent for this long is dead.
+pub const PEER_SILENCE: Duration = Duration::from_millis(1200);
+/// Payload of one frame between servers, in bytes: the most that a heartbeat may have to wait for.
+pub const PEER_FRAGMENT: usize = 32 * 1024;
+/// Lane credit that each fragment costs in addition to its payload, in bytes. So messages without
+/// payload are bounded, too.
+pub const PEER_FRAGMENT_COST: usize = 128;
+/// Credit of the control lane, in bytes and per direction. Its messages are small.
+pub const PEER_CONTROL_BYTES: usize = 512 * 1024;
+/// Credit of every other lane between servers, in bytes and per direction: one message of the
+/// greatest length and the cost of its fragments. The send queue has the same limit.
+pub const PEER_LANE_BYTES: usize =
+    MESSAGE_PEER + (MESSAGE_PEER / PEER_FRAGMENT + 1) * PEER_FRAGMENT_COST;
+/// Messages of one kind in the control lane that are handled at once for one server.
+pub const PEER_CONTROL_HANDLERS: usize = 32;
+/// Messages with log entries that are in flight to one server. While its disk syncs, the next ones
+/// arrive, and with them the commit index.
+pub const PEER_APPENDS: usize = 4;
+/// Calls to one server that may wait for their answer.
+pub const PEER_CALLS: usize = 4096;
+/// Unauthenticated connections to the port for servers.
+pub const UNKNOWN_PEERS: usize = 64;
+/// Unauthenticated connections to that port from one address: enough for nine servers behind one
+/// address, and some more.
+pub const UNKNOWN_PEERS_PER_ADDRESS: usize = 16;
+/// Unauthenticated connections to that port are logged at most this often.
+pub const UNKNOWN_PEERS_LOG: Duration = Duration::from_secs(5);
+/// Interval of pings, so that no live connection is silent.
+pub const PEER_PING: Duration = Duration::from_millis(300);
+/// Deadline for connecting to another server. After it the attempt is repeated. Together with
+/// `PEER_BACKOFF_MAX` it is less than 1 s, so that a path that works again is used within that
+/// time.
+pub const PEER_CONNECT: Duration = Duration::from_millis(300);
+/// The host name of an unreachable server is looked up again after this time.
+pub const PEER_LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
+/// A look-up of a host name that takes longer is logged as a warning.
+pub const PEER_LOOKUP_SLOW: Duration = Duration::from_secs(1);
+/// A server that waits for one with a lower node ID to dial it announces its address this often.
+pub const PEER_ANNOUNCE_INTERVAL: Duration = Duration::from_secs(2);
+/// Deadline for the hello of a server that was dialled.
+pub const PEER_HELLO: Duration = Duration::from_millis(500);
+/// The shortest wait before a server is dialled again.
+pub const PEER_BACKOFF_MIN: Duration = Duration::from_millis(50);
+/// The longest wait before a server is dialled again.
+pub const PEER_BACKOFF_MAX: Duration = Duration::from_millis(400);
+/// The kernel closes a connection to another server if data stays unacknowledged for this long.
+pub const PEER_TCP_USER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The shortest wait before a store that did not answer is reopened. It doubles each time, up to
+/// `REOPEN_MAX`.
+pub const REOPEN_MIN: Duration = Duration::from_millis(200);
+/// The longest wait before a store that did not answer is reopened.
+pub const REOPEN_MAX: Duration = Duration::from_secs(2);
+/// Highest node ID in `nodes.conf`. Raft IDs are node IDs plus thousands.
+pub const MAX_NODE_ID: u32 = 999;
+/// Deadline for an orderly shutdown of a server, unless its settings say otherwise.
+pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(30);
+/// Days for which a server's log files are kept, unless its settings say otherwise.
+pub const LOG_FILES: usize = 14;
+/// How often a server checks whether its key was renewed.
+pub const KEYS_POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// How often a running node reports that its Raft loop still responds.
+pub const LIVENESS_INTERVAL: Duration = Duration::from_millis(500);
+/// Servers in a cluster.
+pub const NODES: usize = 9;
+/// Size of a discovery question, in bytes. It is padded, because no answer is longer than its
+/// question.
+pub const QUESTION_BYTES: usize = 1024;
+/// Discovery questions with fewer bytes get no answer.
+pub const DISCOVERY_MIN_BYTES: usize = 512;
+
+/// Bytes of pushed data that may wait for one session. Beyond this the session reads it from the
+/// store.
+pub const SESSION_QUEUE_BYTES: usize = 256 * 1024;
+/// Bytes of one page of history read for a session (at least one value).
+pub const PAGE_BYTES: usize = 128 * 1024;
+/// Later reactions that come with a page of history. With the longest names they fill half a frame.
+pub const PAGE_REACTIONS: usize = 2048;
+/// Conversations that are sent to a client in one frame.
+pub const CONVERSATIONS_PER_FRAME: usize = 64;
+/// Unused invitations. Bounded, because they are in a row that every log entry writes.
+pub const INVITATIONS: usize = 64;
+/// The longest time for which an invitation is valid.
+pub const INVITATION_TIME: Duration = Duration::from_secs(365 * 86_400);
+/// Devices that are listed for a user: the newest ones, and current ones before revoked ones. A
+/// frame could hold more.
+pub const DEVICES_LISTED: usize = 1024;
+/// Members of one room.
+pub const ROOM_MEMBERS: usize = 10_000;
+/// Rows of members in all rooms together: about 170 MB of memory.
+pub const ROOM_ROWS: usize = 1_000_000;
+/// Rows of [`ROOM_ROWS`] that one user adds by inviting or banning people who then do not join.
+pub(crate) const USER_ADDED_ROWS: usize = ROOM_ROWS / 20;
+/// Rooms that have not ended, including archived ones.
+pub const ROOMS: usize = 100_000;
+/// Those among them that one user has created.
+pub const USER_ROOMS: usize = ROOMS / 20;
+/// Ended rooms of one user whose rows are kept. Beyond this, the user's next room takes the place of
+/// the oldest: so many rooms later, no client still writes to that one.
+pub(crate) const USER_ENDED_ROOMS: usize = 1_000;
+/// Former names of a room. Bounded, because each log entry with a message writes the room's row.
+pub(crate) const FORMER_NAMES: usize = 8;
+/// Rooms that two clusters share, in each direction.
+pub(crate) const LINK_ROOMS: usize = 1_000;
+/// Those among them that one user has created.
+pub(crate) const USER_LINK_ROOMS: usize = LINK_ROOMS / 4;
+/// Copies of one other cluster's rooms, including ended ones: a copy stays, with its history, when
+/// its room is no longer shared.
+pub(crate) const LINK_ROOMS_EVER: usize = 10_000;
+/// Users of other clusters can join while there are fewer rows of members than this: the rest of
+/// [`ROOM_ROWS`] is for users of this cluster.
+pub(crate) const GUEST_ROWS: usize = ROOM_ROWS / 2;
+/// Ranges of one device's messages for other clusters' rooms that are pending or were refused
+/// there; a refusal may add one more. Bounded, because they are in a row that each of the device's
+/// messages writes.
+pub(crate) const UNPLACED: usize = 64;
+/// Rooms that new users join automatically.
+pub const DEFAULT_ROOMS: usize = 16;
+/// Bytes of a room's topic. Bounded, because each log entry with a message writes the room's row.
+pub const TOPIC_BYTES: usize = 400;
+/// Boundaries of runs of notes that a room's row remembers, two per run. Unread counts are exact
+/// while at most half this many runs of notes interrupt the unread messages.
+pub(crate) const ROOM_NOTES: usize = 32;
+/// Unread mentions that are remembered for a member, and users that one message can mention.
+pub(crate) const ROOM_MENTIONS: usize = 16;
+/// In rooms with at most this many members, everybody may use `@all`, and all members see how far
+/// the others have read.
+pub const ROOM_SHARED_MARKERS: usize = 20;
+/// Unread messages of a room that are pushed at login. Clients fetch earlier ones on demand.
+pub const ROOM_BACKLOG: u64 = 200;
+/// Rooms or members in one page of a list.
+pub const ROOM_PAGE: usize = 500;
+/// Searches that run at a time on a server. Each has up to two threads of low priority, which share
+/// the processor's cores with all others.
+pub const SEARCHES: usize = 4;
+/// Those among them that are one user's. A search that was replaced counts until it has stopped.
+pub const USER_SEARCHES: usize = SEARCHES - 1;
+/// Messages that a search returns. People look for a few, and narrow the search if there are more.
+/// They are buffered until no newer match can be found: at most 16 MB.
+pub const SEARCH_RESULTS: usize = 1000;
+/// Words of a search.
+pub const SEARCH_WORDS: usize = 16;
+/// Bytes of the words and names of a search: several times the longest realistic query.
+pub const SEARCH_BYTES: usize = 4 * 1024;
+/// Messages in the first step of a search through a conversation. Few, so that the first results
+/// come at once. Each further step has four times as many, up to `SEARCH_STEP`.
+pub const SEARCH_FIRST_STEP: u64 = 256;
+/// Messages in one step of a search. Between two steps a search notices that it was stopped, and
+/// that the user may no longer read the conversation.
+pub const SEARCH_STEP: u64 = 131_072;
+/// Bytes of results that one step returns. A step with more is cut, and the next one continues
+/// there.
+pub const SEARCH_STEP_BYTES: usize = 1024 * 1024;
+/// Bytes of results in one frame, unless one message alone is larger.
+pub const SEARCH_FRAME: usize = 64 * 1024;
+/// A search reports its progress at most this often.
+pub const SEARCH_PROGRESS: Duration = Duration::from_millis(200);
+/// Minimum interval between presence updates (who is online, who is writing) to a client or another
+/// server.
+pub const PRESENCE_INTERVAL: Duration = Duration::from_secs(1);
+/// Users in one presence update. The rest follow in later ones.
+pub const PRESENCE_USERS: usize = 4096;
+/// Writing users in one presence update. Others are left out.
+pub const PRESENCE_WRITERS: usize = 256;
+/// Without changes, servers compare their presence checksums this often, in case an update was
+/// lost.
+pub const PRESENCE_CHECK: Duration = Duration::from_secs(10);
+/// Users stay online for this long after their last connection or its server has ended, because
+/// most connect again at once.
+pub const PRESENCE_LINGER: Duration = Duration::from_secs(10);
+/// How long a user is shown as writing after a report. Twice `WRITING_INTERVAL`, so that one report
+/// may be late.
+pub const WRITING_TIME: Duration = Duration::from_secs(6);
+/// A client reports at most this often that its user is writing.
+pub const WRITING_INTERVAL: Duration = Duration::from_secs(3);
+/// The online members of a larger room are counted at most this often, because each count goes to
+/// all members.
+pub const ROOM_ONLINE_INTERVAL: Duration = Duration::from_secs(10);
+/// Users of another cluster that are known to be online.
+pub const LINK_PRESENCE: usize = 1024;
+/// Users of another cluster whose conversations are searched for local contacts, whose presence
+/// that cluster may see.
+pub const LINK_CONTACTS: usize = 4096;
+/// Users of another cluster stay online for this long after its last report: several pulls.
+pub const LINK_PRESENCE_TIME: Duration = Duration::from_secs(15);
+/// Presence updates from other servers that may wait to be handled. Others are dropped, and sent
+/// again after the next comparison.
+pub const PRESENCE_QUEUE: usize = 64;
+/// Unanswered requests of one session.
+pub const REQUESTS: usize = 8;
+/// Bytes of message bodies that all sessions of a server hold until they are committed.
+pub const HELD_BYTES: usize = 128 * 1024 * 1024;
+/// Those among them that are one user's.
+pub const USER_HELD_BYTES: usize = HELD_BYTES / 4;
+/// Passwords that wait to be hashed. One is hashed at a time, which takes about 30 ms.
+pub const PASSWORDS: usize = 64;
+/// Waiting passwords from one IPv4 address or one IPv6 /64.
+pub const PASSWORDS_PER_ADDRESS: usize = 8;
+/// Longest password, in bytes.
+pub const PASSWORD_BYTES: usize = 1024;
+/// Pairs of name and address whose failed logins are remembered.
+pub const FAILED_LOGINS: usize = 4096;
+/// Read markers in one frame of a client: several times what a well-behaved client sends at once.
+pub const MARKS_PER_FRAME: usize = 4096;
+/// Servers, events and similar items in one frame of a server.
+pub const STATUS_ITEMS: usize = 1024;
+/// Runs of messages, read markers and similar items in one frame of a server. Four times what a
+/// page of history can hold.
+pub const RUNS_PER_FRAME: usize = 8192;
+/// Messages in one frame of a server. A page of the shortest messages reaches two thirds of this.
+pub const BODIES_PER_FRAME: usize = 32_768;
+/// Positions (one for each group of conversations) that a client names in `Resume`.
+pub const CLIENT_POSITIONS: usize = 1024;
+/// Read markers on a server that are not applied yet. Further ones are dropped.
+pub const MARKS: usize = 65_536;
+/// Read markers in one command.
+pub const MARKS_PER_COMMAND: usize = 1024;
+/// Read markers are replicated at most this often.
+pub const MARKS_INTERVAL: Duration = Duration::from_millis(200);
+/// Messages without an outcome in a client's outbox. If there are more, `send` waits.
+pub const OUTBOX_MESSAGES: u64 = 16_384;
+/// Bytes of the bodies of these messages.
+pub const OUTBOX_BYTES: usize = 16 * 1024 * 1024;
+/// An outbox file is rewritten when it has more bytes than this and most of its messages are done.
+pub const OUTBOX_FILE: u64 = 4 * 1024 * 1024;
+/// Events of a client that the application has not received yet. If there are more, the client
+/// stops reading its socket.
+pub const CLIENT_EVENTS: usize = 1024;
+/// Bytes of messages in those events.
+pub const CLIENT_EVENT_BYTES: usize = 4 * 1024 * 1024;
+/// Requests of a client (history, look-ups) that may wait for their answer.
+pub const CLIENT_REQUESTS: usize = 64;
+/// Bytes of messages that a client holds back because an earlier one of their conversation is
+/// missing.
+pub const CLIENT_HELD_BYTES: usize = 1024 * 1024;
+/// Conversations that a client lists in `Resume`. A frame cannot hold more.
+pub const CLIENT_HAVE: usize = 16_384;
+/// Messages that a client requests in one `Fetch`.
+pub const FETCH_MESSAGES: u64 = 512;
+/// Devices of one user on one machine, for processes that chat at the same time.
+pub const DEVICES: u32 = 64;
+/// Redirects in a row that a client follows before it backs off.
+pub const REDIRECTS: u32 = 5;
+
+/// Worker threads of the runtime. A machine with fewer cores has fewer.
+pub const WORKERS: usize = 4;
+/// Threads for blocking calls: disk, name resolution, standard input.
+pub const BLOCKING_THREADS: usize = 16;
+/// Texts that wait between the chat screen and the outbox, and answers that wait for the screen.
+pub const UI_WAITING: usize = 64;
+/// Events of the client or the terminal that a screen handles before it is drawn again.
+pub const UI_BATCH: usize = 512;
+
+/// HTTP connections of probes and administrators that are served at once.
+pub const ADMIN_CONNECTIONS: usize = 32;
+/// Deadline for the head of an HTTP request.
+pub const ADMIN_HEADER: Duration = Duration::from_secs(5);
+/// An HTTP connection is closed after this time, which is longer than any order takes.
+pub const ADMIN_TIME: Duration = Duration::from_secs(120);
+/// Largest body of an HTTP request, in bytes.
+pub const ADMIN_BODY: usize = 16 * 1024;
+/// Deadline for each server's status when an admin request asks all of them.
+pub const ADMIN_STATUS_TIMEOUT: Duration = Duration::from_millis(900);
+/// How often the metrics recorder drains its histogram samples.
+pub const METRICS_UPKEEP: Duration = Duration::from_secs(5);
+
+/// Default of `audit_days`: long enough for a post-mortem that begins late.
+pub const AUDIT_DAYS: u32 = 30;
+
+/// Default number of servers that hold each part of the history: two disks may be lost.
+pub const COPIES: u32 = 3;
+/// Largest `capacity`. Finer ratios would not change how the 256 slots are shared.
+pub const MAX_CAPACITY: u32 = 1000;
+/// Default time for which a server is down before others take over its history: longer than a
+/// reboot.
+pub const REPAIR_AFTER: Duration = Duration::from_secs(600);
+/// Default rate at which a server copies history, in bytes per second: a small part of a disk or a
+/// gigabit network.
+pub const MOVE_RATE: u64 = 8 << 20;

@@ -1,0 +1,152 @@
+//! Numbers that must not be mistaken for each other. They are printed and serialized as bare
+//! numbers.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::num::ParseIntError;
+use std::ops::{Add, AddAssign, Sub};
+use std::str::FromStr;
+
+macro_rules! number {
+    ($(#[$doc:meta])* $name:ident($integer:ty)) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Serialize, Deserialize)]
+        #[serde(transparent)]
+        pub struct $name(pub $integer);
+
+        impl $name {
+            pub const ZERO: Self = Self(0);
+            pub const MAX: Self = Self(<$integer>::MAX);
+        }
+
+        impl fmt::Display for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Display::fmt(&self.0, f)
+            }
+        }
+
+        impl fmt::Debug for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Debug::fmt(&self.0, f)
+            }
+        }
+
+        impl FromStr for $name {
+            type Err = ParseIntError;
+
+            fn from_str(text: &str) -> Result<Self, ParseIntError> {
+                text.parse().map(Self)
+            }
+        }
+    };
+}
+
+/// Arithmetic for a position in a sequence: a count can be added, another position cannot.
+macro_rules! position {
+    ($name:ident) => {
+        impl $name {
+            /// The position after this one; stops at `MAX`.
+            #[inline]
+            #[must_use]
+            pub const fn next(self) -> Self {
+                self.saturating_add(1)
+            }
+
+            /// The position before this one; stops at `ZERO`.
+            #[inline]
+            #[must_use]
+            pub const fn previous(self) -> Self {
+                self.saturating_sub(1)
+            }
+
+            #[inline]
+            #[must_use]
+            pub const fn saturating_add(self, count: u64) -> Self {
+                Self(self.0.saturating_add(count))
+            }
+
+            #[inline]
+            #[must_use]
+            pub const fn saturating_sub(self, count: u64) -> Self {
+                Self(self.0.saturating_sub(count))
+            }
+
+            /// How many steps lead here from `earlier`; 0 if that is not earlier.
+            #[inline]
+            #[must_use]
+            pub const fn since(self, earlier: Self) -> u64 {
+                self.0.saturating_sub(earlier.0)
+            }
+
+            /// This position and the following ones, up to and including `last`.
+            #[inline]
+            pub fn through(self, last: Self) -> impl DoubleEndedIterator<Item = Self> + Clone {
+                (self.0..=last.0).map(Self)
+            }
+        }
+
+        impl Add<u64> for $name {
+            type Output = Self;
+
+            #[inline]
+            fn add(self, count: u64) -> Self {
+                Self(self.0 + count)
+            }
+        }
+
+        impl AddAssign<u64> for $name {
+            #[inline]
+            fn add_assign(&mut self, count: u64) {
+                self.0 += count;
+            }
+        }
+
+        impl Sub<u64> for $name {
+            type Output = Self;
+
+            #[inline]
+            fn sub(self, count: u64) -> Self {
+                Self(self.0 - count)
+            }
+        }
+    };
+}
+
+number! {
+    /// A server's ID in `nodes.conf`, from 1. Released names call it `seat`.
+    NodeId(u32)
+}
+
+number! {
+    /// The index of an entry in the Raft log.
+    LogIndex(u64)
+}
+position!(LogIndex);
+
+number! {
+    /// A message's sequence number in its conversation, from 1; 0 is before the first message.
+    Seq(u64)
+}
+position!(Seq);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_written_and_read_bare() {
+        assert_eq!(format!("{:>3} {:?}", NodeId(7), Some(Seq(8))), "  7 Some(8)");
+        assert_eq!(serde_json::to_string(&[LogIndex(9)]).unwrap(), "[9]");
+        assert_eq!("12".parse(), Ok(NodeId(12)));
+    }
+
+    #[test]
+    fn steps_stop_at_the_ends() {
+        assert_eq!(Seq::ZERO.previous(), Seq::ZERO);
+        assert_eq!(Seq::MAX.next(), Seq::MAX);
+        assert_eq!(Seq(5).since(Seq(3)), 2);
+        assert_eq!(Seq(3).since(Seq(5)), 0);
+        assert!(Seq(3).through(Seq(5)).eq([Seq(3), Seq(4), Seq(5)]));
+    }
+}

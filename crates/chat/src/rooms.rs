@@ -1,0 +1,185 @@
+//! Rooms: conversations with a name and changing members. Counts of unread messages and mentions
+//! are part of the state, so every server and device shows the same ones.
+
+use super::ids::{ConversationId, UserId};
+use super::write::{Room, RoomMember, RoomRole};
+use crate::limits;
+use std::sync::Arc;
+
+/// A room with everybody who is in it, was in it, or is invited to it or banned from it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RoomState {
+    /// Boxed, because the nodes of the map of rooms are half empty.
+    pub row: Box<Room>,
+    /// Sorted by user.
+    members: Vec<RoomMember>,
+    /// The users who are in the room now, sorted. Events share this list.
+    present: Arc<Vec<UserId>>,
+    /// Number of owners, so that a join or leave need not visit the members.
+    owners: usize,
+}
+
+impl RoomState {
+    #[must_use]
+    pub fn new(row: Room) -> Self {
+        Self { row: Box::new(row), members: Vec::new(), present: Arc::default(), owners: 0 }
+    }
+
+    /// A user's row, even if they have left or are only invited.
+    #[must_use]
+    pub fn member(&self, user: UserId) -> Option<&RoomMember> {
+        let place = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
+        self.members.get(place)
+    }
+
+    /// The row of a user who is in the room now.
+    #[must_use]
+    pub fn present_member(&self, user: UserId) -> Option<&RoomMember> {
+        self.member(user).filter(|member| member.role.is_present())
+    }
+
+    /// The role of a user; [`RoomRole::None`] if they never had one.
+    #[must_use]
+    pub fn role(&self, user: UserId) -> RoomRole {
+        self.member(user).map_or(RoomRole::None, |member| member.role)
+    }
+
+    /// All rows, sorted by user.
+    #[must_use]
+    pub fn members(&self) -> &[RoomMember] {
+        &self.members
+    }
+
+    /// The users who are in the room now, sorted.
+    #[must_use]
+    pub const fn present(&self) -> &Arc<Vec<UserId>> {
+        &self.present
+    }
+
+    /// Number of members. For a copy, this includes the members in all clusters.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        self.row.original.map_or(self.present.len() as u64, |original| original.members)
+    }
+
+    /// Whether members see each other's read markers. Only in small rooms, because the cost is
+    /// quadratic in the number of members.
+    #[must_use]
+    pub fn shares_markers(&self) -> bool {
+        self.size() <= limits::ROOM_SHARED_MARKERS as u64
+    }
+
+    /// Messages that a member has not read. Notes about the room do not count.
+    #[must_use]
+    pub fn unread(&self, member: &RoomMember) -> u64 {
+        let read = member.read.max(member.visible_from.saturating_sub(1));
+        let space = &self.row.space;
+        let (read, notes_read) = match read < space.removed_upto {
+            true => (space.removed_upto, space.removed_notes),
+            false => (read, member.notes_read),
+        };
+        let messages = self.row.last_seq.saturating_sub(read);
+        messages.saturating_sub(self.row.notes.saturating_sub(notes_read))
+    }
+
+    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`].
+    #[must_use]
+    pub fn mentions(&self, member: &RoomMember) -> u64 {
+        let read = member.read.max(self.row.space.removed_upto);
+        let unread = |seq: &&u64| **seq > read && **seq >= member.visible_from;
+        let own = member.mentions.iter().filter(unread);
+        let of_all = self.row.all_mentions.iter().filter(unread);
+        let of_all = of_all.filter(|seq| !member.mentions.contains(seq));
+        ((own.count() + of_all.count()) as u64).min(limits::ROOM_MENTIONS as u64)
+    }
+
+    /// Number of notes up to this seq. An overestimate if the row does not remember all later
+    /// notes, which happens only if there are many later messages, too.
+    #[must_use]
+    pub(crate) fn notes_upto(&self, seq: u64) -> u64 {
+        let later = |notes: &[u64]| {
+            let begin = notes.first().map_or(0, |first| (*first).max(seq.saturating_add(1)));
+            let end = notes.get(1).copied().unwrap_or(self.row.last_seq + 1);
+            end.saturating_sub(begin)
+        };
+        let later: u64 = self.row.recent_notes.chunks(2).map(later).sum();
+        self.row.notes.saturating_sub(later)
+    }
+
+    /// Counts the next message or note.
+    pub(super) fn count(&mut self, is_note: bool) {
+        let row = &mut self.row;
+        row.last_seq += 1;
+        row.notes += u64::from(is_note);
+        let follows_note = !row.recent_notes.len().is_multiple_of(2);
+        if is_note != follows_note {
+            row.recent_notes.push(row.last_seq);
+        }
+        if row.recent_notes.len() > limits::ROOM_NOTES {
+            row.recent_notes.drain(..2);
+        }
+    }
+
+    /// Adds a user's row, or replaces it.
+    pub(super) fn put(&mut self, row: RoomMember) {
+        let user = row.user;
+        let is_present = row.role.is_present();
+        self.owners += usize::from(row.role == RoomRole::Owner);
+        self.owners -= usize::from(self.role(user) == RoomRole::Owner);
+        match self.members.binary_search_by_key(&user, |member| member.user) {
+            Ok(place) => self.members[place] = row,
+            Err(place) => insert(&mut self.members, place, row),
+        }
+        match (self.present.binary_search(&user), is_present) {
+            (Ok(place), false) => {
+                Arc::make_mut(&mut self.present).remove(place);
+            }
+            (Err(place), true) => insert(Arc::make_mut(&mut self.present), place, user),
+            _ => {}
+        }
+    }
+
+    pub(super) fn member_mut(&mut self, user: UserId) -> Option<&mut RoomMember> {
+        let place = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
+        self.members.get_mut(place)
+    }
+
+    /// The member who takes over if the room has no owner: the moderator who joined first, else the
+    /// member who did. `leaving` has just given up the ownership, and is chosen only if there is no
+    /// other candidate. Users of other clusters cannot own the room.
+    pub(super) fn successor(
+        &self,
+        leaving: UserId,
+        is_local: impl Fn(UserId) -> bool,
+    ) -> Option<UserId> {
+        if self.owners > 0 {
+            return None;
+        }
+        let present = self.present.iter().filter_map(|user| self.member(*user));
+        let rank = |m: &&RoomMember| (m.user == leaving, m.role != RoomRole::Moderator, m.since);
+        present.filter(|member| is_local(member.user)).min_by_key(rank).map(|member| member.user)
+    }
+}
+
+/// A room as listed for a user, with their row in it.
+#[derive(Clone, Copy, Debug)]
+pub struct ListedRoom<'a> {
+    pub room: &'a RoomState,
+    pub member: &'a RoomMember,
+}
+
+impl ListedRoom<'_> {
+    #[must_use]
+    pub const fn id(&self) -> ConversationId {
+        self.room.row.id
+    }
+}
+
+/// Inserts an item without doubling the list's capacity: all rooms together can have a million
+/// members.
+fn insert<T>(list: &mut Vec<T>, place: usize, item: T) {
+    if list.len() == list.capacity() {
+        list.reserve_exact(list.len() / 16 + 1);
+    }
+    list.insert(place, item);
+}

@@ -1,0 +1,76 @@
+//! Random commands about users, tokens and hooks. Many are refused.
+
+use super::{CLUSTER, conversation, device, links};
+use crate::command::{
+    AccountCommand, AddToken, ChangeUser, Erase, HookPost, Requester, UserAction,
+};
+use crate::ids::{ChangeId, DeviceId, MessageId};
+use crate::message::Body;
+use crate::state::State;
+use rand::Rng;
+use rand::rngs::StdRng;
+use rand::seq::IteratorRandom as _;
+
+pub fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
+    let known = state.users.keys().copied().choose(rng).filter(|_| rng.random_bool(0.9));
+    let user = known.unwrap_or_else(|| links::anyone(rng));
+    let version = state.user(user).map_or(0, |user| user.account.version);
+    let own = state.devices_of(user).choose(rng).map_or(device(1), |known| known.row.id);
+    let conversation = conversation(rng, state);
+    let change = ChangeId(rng.random());
+    let fresh = DeviceId(rng.random());
+    let token_hash = [1; 32];
+    match rng.random_range(0..16) {
+        0 => AccountCommand::AddBot { name: name(rng), after: state.meta().last_user },
+        1..4 => AccountCommand::AddToken(AddToken {
+            by: Requester::Operator,
+            change,
+            user,
+            device: fresh,
+            token_hash,
+            label: name(rng),
+            no_replay: rng.random(),
+            hook: state.rooms.keys().copied().choose(rng).filter(|_| state.is_bot(user)),
+        }),
+        4..7 => AccountCommand::HookPost(HookPost {
+            device: state.hooks().choose(rng).map_or(own, |(row, _)| row.id),
+            token_hash,
+            id: rng.random(),
+            subject: rng.random_range(0..2),
+            key: rng.random_range(0..2),
+            window_ms: rng.random_range(0..5000),
+            bodies: vec![Body::text("disk full"); rng.random_range(0..3)],
+        }),
+        7 => AccountCommand::Replayed(vec![(own, rng.random_range(0..99))]),
+        8 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random_range(0..99) },
+        9 => AccountCommand::RevokeInvitation([rng.random_range(0..3); 32]),
+        10 => {
+            let message = |number| MessageId { origin: CLUSTER, device: own, group: 0, number };
+            let sent = state.sent(own, 0).map_or(0, |sent| sent.last_number);
+            let messages = (1..=sent.min(3)).map(message).collect();
+            let device = state.eraser_of(user).unwrap_or(fresh);
+            AccountCommand::Erase(Erase { user, version, change, device, conversation, messages })
+        }
+        _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: action(rng, own) }),
+    }
+}
+
+fn name(rng: &mut StdRng) -> String {
+    let names = ["alice", "bob", "alerts", "deploys", "zoe", "nickserv", "Bad"];
+    names[rng.random_range(0..names.len())].to_owned()
+}
+
+fn action(rng: &mut StdRng, device: DeviceId) -> UserAction {
+    match rng.random_range(0..8) {
+        0 => UserAction::Disable,
+        1 => UserAction::Delete,
+        2 => UserAction::Rename(name(rng)),
+        3 => {
+            let password_hash = format!("$argon2id${}", rng.random::<u64>());
+            UserAction::ResetPassword { password_hash, keep_devices: rng.random() }
+        }
+        4 => UserAction::Revoke(vec![device]),
+        5 => UserAction::SetOperator(rng.random()),
+        _ => UserAction::Enable,
+    }
+}

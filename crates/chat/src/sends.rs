@@ -1,0 +1,332 @@
+//! Exactly-once sending. A device numbers its messages without gaps. Apply removes duplicates,
+//! because only the log's order decides which of two copies came first. The state per device is
+//! bounded.
+
+use super::changes::Changes;
+use super::command::{Send, Target};
+use super::edits::Origin;
+use super::event::{Event, Outcome};
+use super::ids::{ConversationId, DeviceId, Group, UserId};
+use super::link::Link;
+use super::message::{Body, KIND_DELETION, KIND_NOTE, Run};
+use super::refusal::Refusal;
+use super::state::{ROOMS_FORMAT, State};
+use super::write::{Conversation, Sent, SentIndex};
+use crate::limits;
+
+/// The only valid group. Accepting others would let a device grow its state without bound.
+const ONLY_GROUP: Group = 0;
+
+impl State {
+    pub(super) fn send(&mut self, changes: &mut Changes, at_ms: u64, send: &Send) {
+        let device = send.device;
+        let group = send.group;
+        let Some(known) = self.devices.get_mut(&device) else {
+            return refuse_unrecorded(changes, send, Refusal::UnknownDevice);
+        };
+        if known.row.revoked || (send.epoch != 0 && send.epoch != known.row.epoch) {
+            // Stale epoch: ignore it. The device's current session resends.
+            return;
+        }
+        if group != ONLY_GROUP {
+            return refuse_unrecorded(changes, send, Refusal::Protocol);
+        }
+        let sender = known.row.user;
+        let fresh = Sent { device, group, ..Sent::default() };
+        let sent = known.sent.entry(group).or_insert(fresh);
+        sent.refusals.retain(|(number, _)| *number > send.confirmed);
+        changes.sent.insert((device, group));
+        let next = sent.last_number.saturating_add(1);
+        let count = send.bodies.len() as u64;
+        if send.first_number > next || send.first_number == 0 {
+            changes.events.push(Event::Expected { device, group, next });
+            return;
+        }
+        let repeated = (next - send.first_number).min(count);
+        if repeated > 0 {
+            let first_number = send.first_number;
+            changes.events.push(Event::Repeated { device, group, first_number, count: repeated });
+        }
+        let new = send.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
+        if let Some(bodies @ [_, ..]) = new {
+            self.post(changes, at_ms, send, sender, next, bodies);
+        }
+    }
+
+    /// Posts new bodies, numbered from `number`, in runs with the same outcome.
+    fn post(
+        &mut self,
+        changes: &mut Changes,
+        at_ms: u64,
+        send: &Send,
+        sender: UserId,
+        mut number: u64,
+        bodies: &[Body],
+    ) {
+        let resolved = self.target_conversation(changes, sender, send.to);
+        let mut quota = self.quota_left(sender);
+        let check = |(number, body): (u64, &Body)| {
+            let from = Origin { user: sender, device: send.device, number };
+            let conversation = self.check_body(resolved, send.to, from, body)?;
+            quota.take(body).map(|()| conversation)
+        };
+        let results: Vec<_> = (number..).zip(bodies).map(check).collect();
+        let mut rest = bodies;
+        for same in results.chunk_by(|a, b| a == b) {
+            let (batch, later) = rest.split_at(same.len());
+            rest = later;
+            let count = batch.len() as u64;
+            let done = match same[0] {
+                Ok(copy) if self.is_copy(copy) => {
+                    self.forward(changes, send, (at_ms, sender, number), copy, batch)
+                }
+                Ok(conversation) => {
+                    let id = (at_ms, sender, number);
+                    self.commit(changes, send, id, conversation, batch);
+                    count
+                }
+                Err(refusal) => self.refuse(changes, send, number, count, refusal),
+            };
+            number += done;
+            if done < count {
+                return;
+            }
+        }
+    }
+
+    /// Posts bodies under the next send numbers of a device that has no session to assign them. The
+    /// caller has checked the permissions.
+    pub(super) fn post_as(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        id: ConversationId,
+        bodies: &[Body],
+    ) {
+        self.skip_lost_numbers(changes, device);
+        let Some(known) = self.devices.get_mut(&device).filter(|_| !bodies.is_empty()) else {
+            return;
+        };
+        let group = ONLY_GROUP;
+        let to = Target::Conversation(id);
+        let sent = known.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
+        let first_number = sent.last_number.saturating_add(1);
+        changes.sent.insert((device, group));
+        let from = (self.meta.last_at_ms, known.row.user, first_number);
+        let send = Send { device, epoch: 0, group, first_number, confirmed: 0, to, bodies: vec![] };
+        if self.is_copy(id) {
+            self.forward(changes, &send, from, id, bodies);
+        } else {
+            self.commit(changes, &send, from, id, bodies);
+        }
+    }
+
+    /// Checks a body and returns its conversation. `resolved` is the result of resolving `to`,
+    /// which is the same for all bodies of the command.
+    pub(super) fn check_body(
+        &self,
+        resolved: Result<ConversationId, Refusal>,
+        to: Target,
+        from: Origin,
+        body: &Body,
+    ) -> Result<ConversationId, Refusal> {
+        let is_deletion = body.kind == KIND_DELETION && self.is_change(body);
+        let id = match (resolved, to) {
+            (Err(refusal), Target::Conversation(id))
+                if is_deletion && self.may_still_delete(refusal) =>
+            {
+                id
+            }
+            (resolved, _) => resolved?,
+        };
+        if !fits(body) {
+            return Err(Refusal::BodySize);
+        }
+        if body.kind == KIND_NOTE && self.rooms.contains_key(&id) {
+            // Only apply writes notes.
+            return Err(Refusal::Protocol);
+        }
+        self.may_change(id, from, body).map(|()| id)
+    }
+
+    fn commit(
+        &mut self,
+        changes: &mut Changes,
+        send: &Send,
+        (at_ms, sender, first_number): (u64, UserId, u64),
+        conversation: ConversationId,
+        bodies: &[Body],
+    ) {
+        let device = send.device;
+        let group = send.group;
+        let count = bodies.len() as u64;
+        let in_room = self.rooms.get(&conversation).map(|room| room.row.last_seq);
+        let direct = || self.conversations.get(&conversation).map(|direct| direct.row.last_seq);
+        let Some(last_seq) = in_room.or_else(direct) else { return };
+        let first_seq = last_seq + 1;
+        let run = Run {
+            conversation,
+            first_seq,
+            at_ms,
+            sender,
+            sender_name: in_room.map_or_else(String::new, |_| self.name_of(sender)),
+            origin: self.meta.cluster,
+            device,
+            group,
+            first_number,
+            bodies: bodies.to_vec(),
+        };
+        let last_number = first_number + count - 1;
+        if in_room.is_some() {
+            self.append_to_room(changes, run);
+        } else {
+            self.append(changes, run);
+        }
+        self.advance_sent(send, last_number, &[]);
+        let outcome = Outcome::Committed { conversation, first_seq, at_ms };
+        changes.events.push(Event::Outcome { device, group, first_number, count, outcome });
+    }
+
+    /// Appends messages to their direct conversation.
+    pub(super) fn append(&mut self, changes: &mut Changes, run: Run) {
+        let bytes = self.count_run(changes, &run);
+        let is_news = !run.bodies.iter().all(|body| self.is_change(body));
+        let Some(room) = self.conversations.get_mut(&run.conversation) else { return };
+        let last_seq = run.last_seq();
+        room.row.last_seq = last_seq;
+        room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
+        if self.meta.format >= ROOMS_FORMAT && is_news {
+            room.row.last_at_ms = self.meta.last_at_ms;
+        }
+        changes.conversations.insert(run.conversation);
+        changes.index.push(SentIndex::of(&run));
+        // Senders have read their own messages, unless they have not read what came before. This
+        // keeps their own messages from counting as unread.
+        let before = room.marks.get(&run.sender).copied().unwrap_or_default();
+        if before.1 + 1 >= run.first_seq {
+            room.marks.insert(run.sender, (before.0.max(last_seq), last_seq));
+            changes.marks.insert((run.conversation, run.sender));
+            self.export_marks(changes, run.conversation, run.sender, before);
+        }
+        self.export_run(changes, &run);
+        changes.runs.entry(run.conversation).or_default().push(run);
+    }
+
+    /// Refuses up to `count` messages, as many as can be remembered, and returns how many. The
+    /// device resends the rest.
+    pub(super) fn refuse(
+        &mut self,
+        changes: &mut Changes,
+        send: &Send,
+        first_number: u64,
+        count: u64,
+        refusal: Refusal,
+    ) -> u64 {
+        let device = send.device;
+        let group = send.group;
+        let held = self.sent(device, group).map_or(0, |sent| sent.refusals.len());
+        let taken = count.min(limits::REFUSALS.saturating_sub(held) as u64);
+        let refusals: Vec<_> =
+            (first_number..).take(taken as usize).map(|n| (n, refusal)).collect();
+        if let Some((last_number, _)) = refusals.last() {
+            self.advance_sent(send, *last_number, &refusals);
+            let outcome = Outcome::Refused(refusal);
+            changes.events.push(Event::Outcome {
+                device,
+                group,
+                first_number,
+                count: taken,
+                outcome,
+            });
+        }
+        if taken < count {
+            let next = first_number + taken;
+            changes.events.push(Event::Expected { device, group, next });
+        }
+        taken
+    }
+
+    pub(super) fn advance_sent(
+        &mut self,
+        send: &Send,
+        last_number: u64,
+        refusals: &[(u64, Refusal)],
+    ) {
+        let sent = self.devices.get_mut(&send.device).and_then(|d| d.sent.get_mut(&send.group));
+        if let Some(sent) = sent {
+            sent.last_number = last_number;
+            sent.refusals.extend_from_slice(refusals);
+        }
+    }
+
+    /// The conversation to post in. The first message creates a direct conversation.
+    fn target_conversation(
+        &mut self,
+        changes: &mut Changes,
+        sender: UserId,
+        to: Target,
+    ) -> Result<ConversationId, Refusal> {
+        let other = match to {
+            Target::Conversation(id) => {
+                if self.rooms.contains_key(&id) {
+                    return self.may_post(sender, id).map(|()| id);
+                }
+                let room = self.conversations.get(&id).ok_or(Refusal::NoSuchConversation)?;
+                if room.row.members.binary_search(&sender).is_err() {
+                    return Err(Refusal::NotMember);
+                }
+                if !room.row.members.iter().all(|member| self.exists(*member)) {
+                    return Err(Refusal::NoSuchUser);
+                }
+                let remote = self.remote_member(id);
+                let open =
+                    remote.is_none_or(|remote| self.link_of(remote).is_some_and(Link::is_open));
+                return if open { Ok(id) } else { Err(Refusal::NotLinked) };
+            }
+            Target::User(other) => other,
+        };
+        if !self.exists(other) {
+            return Err(Refusal::NoSuchUser);
+        }
+        if !self.is_local(other) && !self.link_of(other).is_some_and(Link::is_open) {
+            return Err(Refusal::NotLinked);
+        }
+        match self.direct(sender, other) {
+            Some(id) => Ok(id),
+            None => Ok(self.open_direct(changes, sender, other)),
+        }
+    }
+
+    pub(super) fn open_direct(
+        &mut self,
+        changes: &mut Changes,
+        sender: UserId,
+        other: UserId,
+    ) -> ConversationId {
+        self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
+        let id = ConversationId::new(0, self.meta.last_conversation);
+        let mut members = vec![sender.min(other), sender.max(other)];
+        members.dedup();
+        let row = Conversation { id, members, ..Conversation::default() };
+        self.add_conversation(row);
+        changes.conversations.insert(id);
+        changes.events.push(Event::Opened { conversation: id });
+        id
+    }
+}
+
+/// Refuses messages without recording the refusal, so their send numbers stay unused.
+fn refuse_unrecorded(changes: &mut Changes, send: &Send, refusal: Refusal) {
+    changes.events.push(Event::Outcome {
+        device: send.device,
+        group: send.group,
+        first_number: send.first_number,
+        count: send.bodies.len() as u64,
+        outcome: Outcome::Refused(refusal),
+    });
+}
+
+/// True if the body has a valid size.
+pub(super) fn fits(body: &Body) -> bool {
+    (1..=limits::BODY_BYTES).contains(&body.data.len())
+}

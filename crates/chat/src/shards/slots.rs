@@ -1,0 +1,128 @@
+//! Divides the history into slots, the units in which servers hold it.
+
+use crate::ids::ConversationId;
+use std::ops::{BitAnd, BitOr, BitOrAssign, Not, Sub};
+
+/// One of [`SLOTS`] parts of the history. Their number is fixed, so the record of who holds what
+/// does not grow with the history.
+pub type Slot = u8;
+
+/// Enough to size a server's share in steps of 0.4 % of the history. Part of the format.
+pub const SLOTS: usize = 256;
+/// Consecutive messages of a conversation that lie in one slot. A stored row that crosses a
+/// boundary is kept for both slots, so a range is much longer than a row. Part of the format.
+pub const RANGE_MESSAGES: u64 = 16_384;
+/// Odd, so that any 256 consecutive conversations begin in different slots.
+const STRIDE: u64 = 157;
+
+/// The slot of a message. The ranges of a long conversation go through all slots in turn.
+#[must_use]
+pub const fn slot_of(conversation: ConversationId, seq: u64) -> Slot {
+    let range = seq.saturating_sub(1) / RANGE_MESSAGES;
+    let [slot, ..] = conversation.0.wrapping_mul(STRIDE).wrapping_add(range).to_le_bytes();
+    slot
+}
+
+/// First and last seq of the range that contains a seq.
+#[must_use]
+pub const fn range_of(seq: u64) -> (u64, u64) {
+    let before = seq.saturating_sub(1) / RANGE_MESSAGES * RANGE_MESSAGES;
+    (before + 1, before.saturating_add(RANGE_MESSAGES))
+}
+
+/// Splits `from..=to` at range boundaries.
+pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
+    let starts = std::iter::successors(Some(from), |seq| range_of(*seq).1.checked_add(1));
+    starts.take_while(move |seq| *seq <= to).map(move |seq| (seq, range_of(seq).1.min(to)))
+}
+
+/// A set of slots, as bits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Slots(pub [u8; SLOTS / 8]);
+
+impl Slots {
+    pub const NONE: Self = Self([0; SLOTS / 8]);
+    pub const ALL: Self = Self([u8::MAX; SLOTS / 8]);
+
+    #[must_use]
+    pub fn contains(self, slot: Slot) -> bool {
+        self.0.get(usize::from(slot / 8)).is_some_and(|byte| byte >> (slot % 8) & 1 == 1)
+    }
+
+    pub fn set(&mut self, slot: Slot, is_in: bool) {
+        if let Some(byte) = self.0.get_mut(usize::from(slot / 8)) {
+            *byte = *byte & !(1 << (slot % 8)) | u8::from(is_in) << (slot % 8);
+        }
+    }
+
+    #[must_use]
+    pub fn len(self) -> u32 {
+        self.0.iter().map(|byte| byte.count_ones()).sum()
+    }
+
+    #[must_use]
+    pub fn is_empty(self) -> bool {
+        self == Self::NONE
+    }
+
+    pub fn iter(self) -> impl Iterator<Item = Slot> {
+        let bytes = (0..=Slot::MAX).step_by(8).zip(self.0).filter(|(_, byte)| *byte != 0);
+        bytes.flat_map(|(first, byte)| {
+            (0..8).filter(move |bit| byte >> bit & 1 == 1).map(move |bit| first + bit)
+        })
+    }
+
+    /// Whether any of the messages `from..=to` lies in one of these slots.
+    #[must_use]
+    pub fn touches(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
+        ranges(seqs).take(SLOTS).any(|(seq, _)| self.contains(slot_of(conversation, seq)))
+    }
+}
+
+impl FromIterator<Slot> for Slots {
+    fn from_iter<I: IntoIterator<Item = Slot>>(slots: I) -> Self {
+        let mut all = Self::NONE;
+        slots.into_iter().for_each(|slot| all.set(slot, true));
+        all
+    }
+}
+
+impl BitOrAssign for Slots {
+    fn bitor_assign(&mut self, other: Self) {
+        self.0.iter_mut().zip(other.0).for_each(|(own, other)| *own |= other);
+    }
+}
+
+impl BitOr for Slots {
+    type Output = Self;
+
+    fn bitor(mut self, other: Self) -> Self {
+        self |= other;
+        self
+    }
+}
+
+impl Not for Slots {
+    type Output = Self;
+
+    fn not(self) -> Self {
+        Self(self.0.map(|byte| !byte))
+    }
+}
+
+impl BitAnd for Slots {
+    type Output = Self;
+
+    fn bitand(mut self, other: Self) -> Self {
+        self.0.iter_mut().zip(other.0).for_each(|(own, other)| *own &= other);
+        self
+    }
+}
+
+impl Sub for Slots {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        self.bitand(!other)
+    }
+}

@@ -1,0 +1,345 @@
+//! The replicated state: users, devices, conversations and read markers. Message bodies are not
+//! part of it, so memory grows with users and conversations but not with messages.
+
+use super::changes::{Applied, Changes};
+use super::command::Command;
+use super::device_index::Owned;
+use super::event::Event;
+use super::ids::{ClusterId, ConversationId, DeviceId, Group, UserId};
+use super::link::{Link, LinkNumber};
+use super::name::{RoomName, UserName};
+use super::room_index::RoomIndex;
+use super::rooms::{ListedRoom, RoomState};
+use super::shards::ShardMap;
+use super::write::{self, Conversation, Mark, Meta, Room, Sent, User, Write};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+/// Highest format of the replicated state that this build can apply.
+pub const FORMAT: u32 = 6;
+/// Format after the founding command. It stays 1, so that a log always gives the same state; the
+/// next command raises it.
+const FIRST_FORMAT: u32 = 1;
+/// The first format with rooms, and with the time of each conversation's last message.
+pub const ROOMS_FORMAT: u32 = 2;
+/// The first format with edits, deletions and reactions.
+pub const EDITS_FORMAT: u32 = 3;
+/// The first format with user administration, bots, tokens, hooks and retention.
+pub const ADMIN_FORMAT: u32 = 4;
+/// The first format in which servers may hold only a part of the history.
+pub const SHARDS_FORMAT: u32 = 5;
+/// The first format with the stricter rules for private rooms, changes of messages, webhooks, links
+/// and shared limits.
+pub const SAFEGUARDS_FORMAT: u32 = 6;
+
+/// A device and its send progress.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Device {
+    pub row: write::Device,
+    /// By group.
+    pub sent: BTreeMap<Group, Sent>,
+}
+
+/// A direct conversation and its members' markers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConversationState {
+    pub row: Conversation,
+    /// `(delivered, read)` of each member who has any.
+    pub marks: BTreeMap<UserId, (u64, u64)>,
+}
+
+/// An entry in a user's list of conversations.
+#[derive(Clone, Copy, Debug)]
+pub enum Listed<'a> {
+    Direct(&'a ConversationState),
+    Room(ListedRoom<'a>),
+}
+
+impl Listed<'_> {
+    #[must_use]
+    pub const fn id(&self) -> ConversationId {
+        match self {
+            Self::Direct(direct) => direct.row.id,
+            Self::Room(room) => room.id(),
+        }
+    }
+}
+
+/// Everything that apply reads and changes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    pub(super) meta: Meta,
+    pub(super) shards: ShardMap,
+    pub(super) users: BTreeMap<UserId, User>,
+    pub(super) names: BTreeMap<UserName, UserId>,
+    pub(super) devices: BTreeMap<DeviceId, Device>,
+    pub(super) owned: BTreeMap<UserId, Owned>,
+    /// The hooks that are not revoked, by their room.
+    pub(super) room_hooks: BTreeSet<(ConversationId, DeviceId)>,
+    pub(super) conversations: BTreeMap<ConversationId, ConversationState>,
+    pub(super) direct: BTreeMap<(UserId, UserId), ConversationId>,
+    pub(super) rooms: BTreeMap<ConversationId, RoomState>,
+    pub(super) room_names: BTreeMap<RoomName, ConversationId>,
+    /// Copies of rooms of other clusters, by the cluster and the room's ID there.
+    pub(super) copies: BTreeMap<(LinkNumber, ConversationId), ConversationId>,
+    /// Rooms that new users join automatically.
+    pub(super) default_rooms: BTreeSet<ConversationId>,
+    pub(super) room_index: RoomIndex,
+    /// The conversations of each user, and the rooms that they are in or invited to.
+    pub(super) memberships: BTreeMap<UserId, BTreeSet<ConversationId>>,
+    pub(super) links: BTreeMap<LinkNumber, Link>,
+    /// Users of other clusters, by cluster and name.
+    pub(super) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
+}
+
+impl State {
+    /// Applies one log entry. `at_ms` is the time that the leader gave it. If the log's time is
+    /// already past it, the entry gets the next millisecond, so that log time always increases.
+    pub fn apply(&mut self, at_ms: u64, commands: &[Command]) -> Applied {
+        let mut changes = Changes::default();
+        let at_ms = at_ms.max(self.meta.last_at_ms.saturating_add(1));
+        self.meta.last_at_ms = at_ms;
+        changes.meta = true;
+        self.expire_invitations(at_ms);
+        for command in commands {
+            match command {
+                Command::InitCluster { cluster, name } => {
+                    self.init_cluster(&mut changes, *cluster, name)
+                }
+                Command::Register(register) => self.register(&mut changes, at_ms, register),
+                Command::AddDevice(add) => self.add_device(&mut changes, at_ms, add),
+                Command::Attach(attach) => self.attach(&mut changes, at_ms, attach),
+                Command::RemoveDevice(remove) => self.remove_device(&mut changes, remove),
+                Command::SetPassword(set) => self.set_password(&mut changes, set),
+                Command::SetRegistration(registration) => self.meta.registration = *registration,
+                Command::Invite(invitation) => self.invite(at_ms, *invitation),
+                Command::Send(send) => self.send(&mut changes, at_ms, send),
+                Command::Space(command) => self.change_space(&mut changes, command),
+                Command::Shards(command) => self.change_shards(&mut changes, command),
+                Command::Marks(marks) => self.advance(&mut changes, marks),
+                Command::SetFormat(format) => self.set_format(&mut changes, at_ms, *format),
+                Command::ChangeRoom(order) => self.change_room(&mut changes, order),
+                Command::Account(command) => self.apply_to_account(&mut changes, command),
+                Command::ObserveCluster(observed) => {
+                    self.observe_cluster(&mut changes, at_ms, observed)
+                }
+                Command::Forget { cluster, heard_ms } => {
+                    self.forget(&mut changes, *cluster, *heard_ms);
+                }
+                Command::Trust(trusting) => self.trust(&mut changes, trusting),
+                Command::Distrust { cluster } => self.distrust(&mut changes, *cluster),
+                Command::Resume { cluster } => self.resume(&mut changes, *cluster),
+                Command::StopLink { cluster, why } => self.stop_link(&mut changes, *cluster, *why),
+                Command::Rewind { cluster, generation } => {
+                    self.rewind(&mut changes, *cluster, *generation);
+                }
+                Command::AddRemoteUser(remote) => self.add_remote_user(&mut changes, at_ms, remote),
+                Command::Import(import) => self.import(&mut changes, at_ms, import),
+                Command::SetLinkFeatures { cluster, features } => {
+                    self.set_link_features(&mut changes, *cluster, *features);
+                }
+                Command::AddFormerIds { cluster, former } => {
+                    self.add_former_ids(&mut changes, *cluster, former);
+                }
+                Command::Recover { generation, skip } => self.recover(at_ms, *generation, *skip),
+            }
+        }
+        changes.finish(self)
+    }
+
+    /// Loads a row when a server starts or installs a snapshot. Tables must come in the order of
+    /// [`Write`]'s variants; within a table, any order works.
+    pub fn load(&mut self, row: Write) {
+        match row {
+            Write::Meta(meta) => self.meta = meta,
+            Write::User(user) => self.index_user(user),
+            Write::Device(row) => self.add_device_row(row),
+            Write::Conversation(row) => self.add_conversation(row),
+            Write::Mark(mark) => {
+                if let Some(room) = self.conversations.get_mut(&mark.conversation) {
+                    room.marks.insert(mark.user, (mark.delivered, mark.read));
+                }
+            }
+            Write::Sent(sent) => self.add_sent(sent),
+            Write::Link(link) => {
+                self.links.insert(link.number, link);
+            }
+            Write::Room(row) => self.add_room(row),
+            Write::RoomMember(row) => self.index_member(row),
+            Write::Shards(row) => self.shards = row,
+            Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => {}
+        }
+    }
+
+    /// The state as rows, in the order that [`State::load`] needs.
+    pub fn rows(&self) -> impl Iterator<Item = Write> + '_ {
+        let sent = self.devices.values().flat_map(|d| d.sent.values());
+        let marks = self.conversations.values().flat_map(|room| {
+            let id = room.row.id;
+            room.marks.iter().map(move |(user, (delivered, read))| Mark {
+                conversation: id,
+                user: *user,
+                delivered: *delivered,
+                read: *read,
+            })
+        });
+        let room_members = self.rooms.values().flat_map(|room| room.members().iter().cloned());
+        std::iter::once(Write::Meta(self.meta.clone()))
+            .chain(self.users.values().cloned().map(Write::User))
+            .chain(self.devices.values().map(|d| Write::Device(d.row.clone())))
+            .chain(self.conversations.values().map(|c| Write::Conversation(c.row.clone())))
+            .chain(marks.map(Write::Mark))
+            .chain(sent.cloned().map(Write::Sent))
+            .chain(self.links.values().cloned().map(Write::Link))
+            .chain(self.rooms.values().map(|room| Write::Room(Room::clone(&room.row))))
+            .chain(room_members.map(Write::RoomMember))
+            .chain((self.shards.version > 0).then(|| Write::Shards(self.shards.clone())))
+    }
+
+    #[must_use]
+    pub const fn meta(&self) -> &Meta {
+        &self.meta
+    }
+
+    #[must_use]
+    pub fn user_named(&self, name: &UserName) -> Option<&User> {
+        self.users.get(self.names.get(name)?)
+    }
+
+    #[must_use]
+    pub fn user(&self, id: UserId) -> Option<&User> {
+        self.users.get(&id)
+    }
+
+    /// The known users of a cluster, in order of their numbers.
+    pub fn users_of(&self, cluster: ClusterId) -> impl Iterator<Item = UserId> {
+        let all = UserId { cluster, number: 0 }..=UserId { cluster, number: u64::MAX };
+        self.users.range(all).map(|(id, _)| *id)
+    }
+
+    #[must_use]
+    pub fn device(&self, id: DeviceId) -> Option<&Device> {
+        self.devices.get(&id)
+    }
+
+    /// The devices of a user, in order of their IDs.
+    pub fn devices_of(&self, user: UserId) -> impl Iterator<Item = &Device> {
+        let ids = self.owned.get(&user).into_iter().flat_map(|owned| &owned.all);
+        ids.filter_map(|id| self.devices.get(id))
+    }
+
+    #[must_use]
+    pub fn conversation(&self, id: ConversationId) -> Option<&ConversationState> {
+        self.conversations.get(&id)
+    }
+
+    /// The conversations of a user, in order of their IDs.
+    pub fn conversations_of(&self, user: UserId) -> impl Iterator<Item = &ConversationState> {
+        let ids = self.memberships.get(&user).into_iter().flatten();
+        ids.filter_map(|id| self.conversations.get(id))
+    }
+
+    /// Seq of the last message of a conversation or room; `None` if it does not exist.
+    #[must_use]
+    pub fn last_seq(&self, id: ConversationId) -> Option<u64> {
+        let direct = self.conversations.get(&id).map(|direct| direct.row.last_seq);
+        direct.or_else(|| self.rooms.get(&id).map(|room| room.row.last_seq))
+    }
+
+    #[must_use]
+    pub fn room(&self, id: ConversationId) -> Option<&RoomState> {
+        self.rooms.get(&id)
+    }
+
+    #[must_use]
+    pub fn room_named(&self, name: &RoomName) -> Option<&RoomState> {
+        self.rooms.get(self.room_names.get(name)?)
+    }
+
+    /// The rooms that have not ended, from this name on, in order of their names.
+    pub fn rooms_from(&self, name: Bound<&RoomName>) -> impl Iterator<Item = &RoomState> {
+        let names = self.room_names.range::<RoomName, _>((name, Bound::Unbounded));
+        names.filter_map(|(_, id)| self.rooms.get(id))
+    }
+
+    /// The conversations and rooms of a user from `after` on, in order of their IDs. Rooms that the
+    /// user is only invited to are included.
+    pub fn listed_after(
+        &self,
+        user: UserId,
+        after: Bound<ConversationId>,
+    ) -> impl Iterator<Item = Listed<'_>> {
+        let ids = self.memberships.get(&user);
+        let ids = ids.into_iter().flat_map(move |ids| ids.range((after, Bound::Unbounded)));
+        ids.filter_map(move |id| self.listed(user, *id))
+    }
+
+    /// A conversation or room as one of its users sees it.
+    #[must_use]
+    pub fn listed(&self, user: UserId, id: ConversationId) -> Option<Listed<'_>> {
+        if let Some(direct) = self.conversations.get(&id) {
+            return Some(Listed::Direct(direct));
+        }
+        let room = self.rooms.get(&id)?;
+        Some(Listed::Room(ListedRoom { room, member: room.member(user)? }))
+    }
+
+    /// The direct conversation of two users, if there is one.
+    #[must_use]
+    pub fn direct(&self, a: UserId, b: UserId) -> Option<ConversationId> {
+        self.direct.get(&(a.min(b), a.max(b))).copied()
+    }
+
+    /// A member's markers; `None` if they were never set.
+    #[must_use]
+    pub fn mark(&self, conversation: ConversationId, user: UserId) -> Option<Mark> {
+        let (delivered, read) = *self.conversations.get(&conversation)?.marks.get(&user)?;
+        Some(Mark { conversation, user, delivered, read })
+    }
+
+    /// A device's send progress in a group.
+    #[must_use]
+    pub fn sent(&self, device: DeviceId, group: Group) -> Option<&Sent> {
+        self.devices.get(&device)?.sent.get(&group)
+    }
+
+    pub(super) fn add_conversation(&mut self, row: Conversation) {
+        for member in &row.members {
+            self.memberships.entry(*member).or_default().insert(row.id);
+        }
+        if let (Some(&a), Some(&b)) = (row.members.first(), row.members.last()) {
+            self.direct.insert((a, b), row.id);
+        }
+        let marks = self.conversations.remove(&row.id).map(|room| room.marks).unwrap_or_default();
+        self.conversations.insert(row.id, ConversationState { row, marks });
+    }
+
+    fn set_format(&mut self, changes: &mut Changes, at_ms: u64, format: u32) {
+        // A server stops before it applies a format that it does not know.
+        if format > self.meta.format {
+            let was_guarded = self.guards_rooms();
+            self.begin_counting(format);
+            self.meta.format = format;
+            self.meta.format_since_ms = at_ms;
+            if self.guards_rooms() && !was_guarded {
+                self.close_private_rooms(changes);
+            }
+        }
+    }
+
+    fn recover(&mut self, at_ms: u64, generation: u64, skip: u64) {
+        if generation > self.meta.generation {
+            self.meta.begin(generation, at_ms, skip);
+        }
+    }
+
+    fn init_cluster(&mut self, changes: &mut Changes, cluster: ClusterId, name: &str) {
+        if self.meta.cluster == ClusterId::default() {
+            self.meta.cluster = cluster;
+            name.clone_into(&mut self.meta.name);
+            self.meta.generation = 1;
+            self.meta.format = FIRST_FORMAT;
+            changes.events.push(Event::Founded);
+        }
+    }
+}

@@ -1,0 +1,327 @@
+//! Rooms: after every command of many random logs, roles and counts are compared with what the
+//! history says.
+
+mod limits_of_users;
+mod private;
+mod rules;
+
+use crate::command::{
+    Advance, ChangeRoom, Command, Register, Requester, RoomAction, RoomSetting, Send, SessionRef,
+    Target,
+};
+use crate::event::{Event, Outcome};
+use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, UserId};
+use crate::limits;
+use crate::mentions::Mentions;
+use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, Run};
+use crate::refusal::Refusal;
+use crate::rooms::RoomState;
+use crate::scripts::{self, CLUSTER, device, seeds, user};
+use crate::state::{FORMAT, State};
+use crate::write::{RoomMember, RoomRole, Write};
+use bytes::Bytes;
+use rand::Rng;
+use rand::rngs::StdRng;
+use rand::seq::IteratorRandom as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
+
+/// Users 1 to 5, each with the device of the same number.
+const NAMES: [&str; 5] = ["alice", "bob", "carol", "dave", "erin"];
+/// The user number that means an administrator.
+const ADMIN: u64 = 0;
+
+/// A message in the history of a room.
+struct HistoryEntry {
+    /// It never counts as unread: a note, or a change of another message.
+    is_quiet: bool,
+    /// Later members may see it.
+    is_shared: bool,
+}
+
+/// A state, and a reference model of its rooms' histories.
+#[derive(Default)]
+struct World {
+    state: State,
+    /// From seq 1 on.
+    lines: BTreeMap<ConversationId, Vec<HistoryEntry>>,
+    /// The seqs that mentioned a user while they were a member.
+    mentions: BTreeMap<(ConversationId, UserId), BTreeSet<u64>>,
+    authors: BTreeMap<MessageId, UserId>,
+    changes: u128,
+}
+
+fn register(name: &str, number: u8) -> Command {
+    Command::Register(Register {
+        name: name.to_owned(),
+        password_hash: String::new(),
+        device: device(number),
+        token_hash: [number; 32],
+        device_key: Bytes::new(),
+        session: LoginId([number; 16]),
+        invite: None,
+    })
+}
+
+impl World {
+    fn new() -> Self {
+        Self::of_format(FORMAT)
+    }
+
+    fn of_format(format: u32) -> Self {
+        let mut world = Self::default();
+        let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
+        world.state.apply(1, &[found, Command::SetFormat(format)]);
+        for (name, number) in NAMES.iter().zip(1..) {
+            world.apply(&register(name, number));
+        }
+        world
+    }
+
+    /// Applies a command as an entry of its own, and checks everything.
+    fn apply(&mut self, command: &Command) -> Vec<Event> {
+        let before = self.state.clone();
+        let applied = self.state.apply(0, slice::from_ref(command));
+        for write in &applied.writes {
+            if let Write::History { conversation, runs } = write
+                && self.state.room(*conversation).is_some()
+            {
+                runs.iter().for_each(|run| self.read(&before, run));
+            }
+        }
+        for room in self.state.rooms.values() {
+            self.check(room, &before, command);
+        }
+        applied.events
+    }
+
+    /// Adds new messages to the model, and checks that their sender was allowed to write.
+    fn read(&mut self, before: &State, run: &Run) {
+        let id = run.conversation;
+        let room = self.state.room(id).unwrap();
+        let lines = self.lines.entry(id).or_default();
+        for (seq, body) in (run.first_seq..).zip(&run.bodies) {
+            assert_eq!(seq, lines.len() as u64 + 1, "the seqs have a gap");
+            let is_shared = room.row.shared_from.is_some_and(|from| from <= seq);
+            lines.push(HistoryEntry {
+                is_quiet: body.kind == KIND_NOTE || body.is_change(),
+                is_shared,
+            });
+            if body.kind == KIND_NOTE {
+                continue;
+            }
+            let then = before.room(id).unwrap();
+            let role = then.role(run.sender);
+            let is_open = !then.row.archived || body.kind == KIND_DELETION;
+            assert!(role.is_present() && is_open, "{role:?} wrote");
+            let is_moderator = role >= RoomRole::Moderator;
+            let may_write = is_moderator || !then.row.moderated || body.kind == KIND_DELETION;
+            assert!(may_write, "{role:?} wrote");
+            let author = body.refers_to.and_then(|id| self.authors.get(&id));
+            let is_own = author.is_none_or(|author| *author == run.sender);
+            let may_change = match body.kind {
+                KIND_EDIT => is_own,
+                KIND_DELETION => is_own || is_moderator,
+                _ => true,
+            };
+            assert!(may_change, "{role:?} changed a message of {author:?}");
+            self.authors.insert(run.id(seq - run.first_seq), run.sender);
+            let mentions = Mentions::in_body(body);
+            for member in room.present().iter() {
+                let name = &self.state.user(*member).unwrap().name;
+                let is_named = *member != run.sender && mentions.names.contains(name);
+                if mentions.all || is_named {
+                    self.mentions.entry((id, *member)).or_default().insert(seq);
+                }
+            }
+        }
+    }
+
+    fn check(&self, room: &RoomState, before: &State, command: &Command) {
+        let present = || room.members().iter().filter(|member| member.role.is_present());
+        assert!(present().map(|member| &member.user).eq(room.present().iter()));
+        let has_owner = present().any(|member| member.role == RoomRole::Owner);
+        assert_eq!(has_owner, present().next().is_some(), "nobody owns {:?}", room.row);
+        let is_guarded = self.state.guards_rooms();
+        assert!(!(is_guarded && room.row.private && room.row.default), "{:?}", room.row);
+        for member in present() {
+            self.check_counts(room, member);
+            let known = before.room(room.row.id);
+            if known.is_none_or(|known| !known.role(member.user).is_present()) {
+                self.check_joining(room, member, known, command);
+            }
+        }
+    }
+
+    fn check_counts(&self, room: &RoomState, member: &RoomMember) {
+        let later = &self.lines[&room.row.id][usize::try_from(member.read).unwrap()..];
+        let unread = later.iter().filter(|line| !line.is_quiet).count() as u64;
+        let counted = room.unread(member);
+        // If notes and messages alternate very often, apply may count notes, too.
+        let changes = later.chunk_by(|a, b| a.is_quiet == b.is_quiet).count();
+        let is_exact = changes < limits::ROOM_NOTES || unread == 0;
+        assert!(counted == unread || (!is_exact && counted > unread), "{counted}, not {unread}");
+        let mentions = self.mentions.get(&(room.row.id, member.user));
+        let mentions = mentions.map_or(0, |seqs| seqs.range(member.read + 1..).count());
+        assert_eq!(room.mentions(member), mentions.min(limits::ROOM_MENTIONS) as u64);
+    }
+
+    /// Checks that a user was allowed to join, and sees no earlier messages unless they are shared.
+    fn check_joining(
+        &self,
+        room: &RoomState,
+        member: &RoomMember,
+        before: Option<&RoomState>,
+        command: &Command,
+    ) {
+        let lines = &self.lines[&room.row.id];
+        let is_shared = |seq: u64| lines[usize::try_from(seq - 1).unwrap()].is_shared;
+        assert!((member.visible_from..member.since).all(is_shared), "{member:?} sees too much");
+        let Some(before) = before else { return };
+        assert!(!before.row.archived, "{member:?} joined an archived room");
+        if let Command::ChangeRoom(ChangeRoom { by: Requester::User { user, .. }, .. }) = command {
+            assert_eq!(*user, member.user, "only administrators add others");
+            let role = before.role(member.user);
+            assert!(role == RoomRole::Invited || (role == RoomRole::None && !before.row.private));
+        }
+    }
+
+    /// A change by a user, or by [`ADMIN`].
+    fn order(&mut self, by: u64, room: ConversationId, action: RoomAction) -> Command {
+        self.changes += 1;
+        let change = ChangeId(self.changes.to_be_bytes());
+        let by = match u8::try_from(by).unwrap() {
+            0 => Requester::Operator,
+            number => {
+                let session = SessionRef { device: device(number), epoch: 1 };
+                Requester::User { user: user(by), by: session }
+            }
+        };
+        Command::ChangeRoom(ChangeRoom { by, change, room, action })
+    }
+
+    fn change(&mut self, by: u64, room: ConversationId, action: RoomAction) -> Result<(), Refusal> {
+        let order = self.order(by, room, action);
+        let result = |event: &Event| match event {
+            Event::Changed { result, .. } => Some(*result),
+            _ => None,
+        };
+        // Administrators get no answer: they look at the state.
+        self.apply(&order).iter().find_map(result).unwrap_or(Ok(()))
+    }
+
+    fn create(&mut self, by: u64, name: &str, private: bool) -> Result<(), Refusal> {
+        let name = name.to_owned();
+        let topic = String::new();
+        self.change(by, ConversationId::default(), RoomAction::Create { name, topic, private })
+    }
+
+    fn role(
+        &mut self,
+        by: u64,
+        room: ConversationId,
+        of: u64,
+        role: RoomRole,
+    ) -> Result<(), Refusal> {
+        self.change(by, room, RoomAction::SetRole { user: user(of), role })
+    }
+
+    fn set(&mut self, by: u64, room: ConversationId, setting: RoomSetting) -> Result<(), Refusal> {
+        let version = self.state.room(room).unwrap().row.version;
+        self.change(by, room, RoomAction::Set { setting, version })
+    }
+
+    fn send(&mut self, by: u64, room: ConversationId, bodies: Vec<Body>) -> Result<(), Refusal> {
+        let send = send(&self.state, u8::try_from(by).unwrap(), room, bodies);
+        let outcome = |event: &Event| match event {
+            Event::Outcome { outcome: Outcome::Committed { .. }, .. } => Some(Ok(())),
+            Event::Outcome { outcome: Outcome::Refused(refusal), .. } => Some(Err(*refusal)),
+            _ => None,
+        };
+        self.apply(&send).iter().find_map(outcome).unwrap()
+    }
+
+    fn say(&mut self, by: u64, room: ConversationId, text: &str) -> Result<(), Refusal> {
+        self.send(by, room, vec![Body::text(text)])
+    }
+
+    /// Moves a user's read marker.
+    fn reads(&mut self, number: u64, room: ConversationId, read: u64) {
+        let advance = Advance { user: user(number), conversation: room, delivered: read, read };
+        self.apply(&Command::Marks(vec![advance]));
+    }
+
+    fn member(&self, room: ConversationId, number: u64) -> &RoomMember {
+        self.state.room(room).unwrap().member(user(number)).unwrap()
+    }
+
+    /// Unread messages of a user, and how many of them mention them.
+    fn unread(&self, room: ConversationId, number: u64) -> (u64, u64) {
+        let (room, member) = (self.state.room(room).unwrap(), self.member(room, number));
+        (room.unread(member), room.mentions(member))
+    }
+}
+
+/// The next messages of a device to a room.
+fn send(state: &State, number: u8, room: ConversationId, bodies: Vec<Body>) -> Command {
+    let confirmed = state.sent(device(number), 0).map_or(0, |sent| sent.last_number);
+    let first_number = confirmed + 1;
+    let to = Target::Conversation(room);
+    let device = device(number);
+    Command::Send(Send { device, epoch: 1, group: 0, first_number, confirmed, to, bodies })
+}
+
+/// A random room change, send, read marker or registration.
+fn command(rng: &mut StdRng, state: &State) -> Command {
+    let room = state.rooms.keys().copied().choose(rng).unwrap_or_default();
+    let number = rng.random_range(1..=NAMES.len() as u8);
+    match rng.random_range(0..20) {
+        0..11 => scripts::rooms::change(rng, state),
+        11..16 => {
+            let texts = ["hello", "@alice look", "bob: look", "@carol, @dave.", "@all", "@erin"];
+            let body = |rng: &mut StdRng| {
+                let text = texts[rng.random_range(0..texts.len())];
+                if rng.random_bool(0.4) { scripts::referring(rng, text) } else { Body::text(text) }
+            };
+            let bodies = (0..rng.random_range(1..4)).map(|_| body(rng)).collect();
+            send(state, number, room, bodies)
+        }
+        16..19 => {
+            let read = rng.random_range(0..=state.last_seq(room).unwrap_or(0));
+            let user = user(number.into());
+            Command::Marks(vec![Advance { user, conversation: room, delivered: 0, read }])
+        }
+        _ => {
+            let number = rng.random_range(10..20);
+            register(&format!("user{number}"), number)
+        }
+    }
+}
+
+#[test]
+fn roles_and_counts_are_what_the_history_says() {
+    seeds(2_000, |rng| {
+        let mut world = World::new();
+        for _ in 0..50 {
+            let command = command(rng, &world.state);
+            world.apply(&command);
+        }
+    });
+}
+
+#[test]
+fn a_repeated_change_has_the_effect_of_one() {
+    seeds(2_000, |rng| {
+        let mut state = World::new().state;
+        for _ in 0..60 {
+            let command = command(rng, &state);
+            state.apply(0, slice::from_ref(&command));
+            if matches!(command, Command::ChangeRoom(_)) {
+                let once = state.clone();
+                state.apply(0, slice::from_ref(&command));
+                state.meta.last_at_ms = once.meta.last_at_ms;
+                assert_eq!(state, once, "{command:?}");
+            }
+        }
+    });
+}

@@ -1,0 +1,99 @@
+//! Devices that are created with their token instead of by a login: for bots, webhooks and IRC.
+
+use super::account::emit_change_result;
+use super::changes::Changes;
+use super::command::{AddToken, Requester};
+use super::ids::DeviceId;
+use super::refusal::Refusal;
+use super::state::{Device, State};
+use super::write::{self, Token};
+
+/// Maximum length of a token's label, which must fit into a table column.
+pub const LABEL_BYTES: usize = 64;
+/// Maximum number of valid tokens per user. Creating one costs no password check, so nothing else
+/// bounds them.
+pub const USER_TOKENS: usize = 256;
+/// Maximum number of tokens that a user can ever create, because rows of revoked ones stay in the
+/// state.
+const USER_TOKENS_EVER: usize = 4096;
+
+impl State {
+    /// The command's result, derived from the state; `None` while it can still be applied.
+    #[must_use]
+    pub fn token_outcome(&self, add: &AddToken) -> Option<Result<(), Refusal>> {
+        match self.device(add.device).map(|known| &known.row) {
+            // A delayed duplicate of the command must not restore a revoked token.
+            Some(row) if row.user == add.user && row.token_hash == add.token_hash => Some(Ok(())),
+            Some(_) => Some(Err(Refusal::DeviceTaken)),
+            None => self.check_token(add).err().map(Err),
+        }
+    }
+
+    fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
+        self.check_admin_format()?;
+        let owned = self.owned.get(&add.user);
+        if let Requester::User { by, .. } = add.by {
+            self.check_device(by, add.user)?;
+            // A stolen token must not create others, which would outlive its revocation.
+            if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
+                return Err(Refusal::NotAllowed);
+            }
+            if owned.is_some_and(|owned| owned.tokens_ever >= USER_TOKENS_EVER) {
+                return Err(Refusal::TooManyTokens);
+            }
+        }
+        let user = self.active_user(add.user)?;
+        if add.label.len() > LABEL_BYTES || add.label.contains(char::is_control) {
+            return Err(Refusal::LabelInvalid);
+        }
+        if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
+            return Err(Refusal::TooManyTokens);
+        }
+        match add.hook {
+            None => Ok(()),
+            Some(_) if add.by != Requester::Operator => Err(Refusal::NotAllowed),
+            Some(_) if !user.account.bot => Err(Refusal::NotBot),
+            Some(room) => self.may_hook(add.user, room),
+        }
+    }
+
+    pub(super) fn add_token(&mut self, changes: &mut Changes, add: &AddToken) {
+        let outcome = self.token_outcome(add);
+        match add.by {
+            Requester::User { by, .. } if self.is_superseded(by) => return,
+            Requester::User { by, .. } => {
+                emit_change_result(changes, by, add.change, outcome.unwrap_or(Ok(())))
+            }
+            Requester::Operator => {}
+        }
+        if outcome.is_none() {
+            let label = add.label.clone();
+            let no_replay = add.no_replay;
+            let hook = add.hook;
+            let row = write::Device {
+                token_hash: add.token_hash,
+                seen_at_ms: 0,
+                revoked: false,
+                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new() })),
+                ..write::Device::without_login(add.device, add.user, self.meta.last_at_ms)
+            };
+            self.insert_device(changes, row);
+        }
+    }
+
+    /// Writes a device's row.
+    pub(super) fn insert_device(&mut self, changes: &mut Changes, row: write::Device) {
+        changes.devices.insert(row.id);
+        self.add_device_row(row);
+    }
+
+    pub(super) fn set_replayed(&mut self, changes: &mut Changes, positions: &[(DeviceId, u64)]) {
+        for &(id, index) in positions {
+            let moves = |known: &&mut Device| !known.row.revoked && known.row.replayed < index;
+            if let Some(known) = self.devices.get_mut(&id).filter(moves) {
+                known.row.replayed = index;
+                changes.devices.insert(id);
+            }
+        }
+    }
+}

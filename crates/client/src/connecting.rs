@@ -1,0 +1,129 @@
+//! The connection to a server as a state machine: waiting, searching, connecting, connected. Each
+//! step can be cancelled in a `select!` and resumed.
+
+use super::guest_access::{GuestError, GuestPass, HomeConnection, connect_home};
+use super::server_finder::{FindError, FoundServer, ServerFinder};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use rustchat_net::connection::ConnError;
+use rustchat_net::dial::{self, Conn};
+use rustchat_net::security::Security;
+use std::io;
+use std::net::IpAddr;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// Time limits for the DNS lookup and for connecting.
+const LIMITS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(2));
+
+/// State of the connection.
+pub(super) enum LinkState {
+    /// Idle until this time.
+    Waiting(Instant),
+    /// Searching for the leader.
+    Finding(BoxFuture<'static, Result<FoundServer, FindError>>),
+    Dialling {
+        /// `host:port`.
+        to: String,
+        /// A redirect led here.
+        placed: bool,
+        conn: BoxFuture<'static, io::Result<Conn>>,
+    },
+    /// Asking a server of another cluster to relay a connection to the home cluster.
+    Visiting {
+        /// `host:port`.
+        to: String,
+        /// A redirect led there.
+        placed: bool,
+        relayed: BoxFuture<'static, Result<HomeConnection, GuestError>>,
+    },
+    Up(Box<Conn>),
+}
+
+/// Result of a step.
+pub(super) enum LinkEvent {
+    Waited,
+    Found(Result<FoundServer, FindError>),
+    Dialled {
+        /// `host:port`.
+        to: String,
+        /// A redirect led here.
+        placed: bool,
+        conn: io::Result<Conn>,
+    },
+    /// Result of asking the server at `to` to relay a connection to the home cluster.
+    Visited {
+        /// `host:port`.
+        to: String,
+        /// A redirect led there.
+        placed: bool,
+        relayed: Result<HomeConnection, GuestError>,
+    },
+    /// A received frame; `None` is the end of the stream.
+    Frame(Result<Option<Bytes>, ConnError>),
+    /// Number of bytes written to the socket.
+    Wrote(io::Result<usize>),
+}
+
+impl LinkState {
+    pub(super) fn find(finder: ServerFinder) -> Self {
+        Self::Finding(Box::pin(finder.find()))
+    }
+
+    pub(super) fn dial(to: String, placed: bool, from: Option<IpAddr>, security: Security) -> Self {
+        let address = to.clone();
+        let conn =
+            Box::pin(async move { dial::dial_again(from, &address, LIMITS, security).await });
+        Self::Dialling { to, placed, conn }
+    }
+
+    /// Asks a server of another cluster, to which `conn` leads, to relay a connection to the home
+    /// cluster.
+    pub(super) fn visit(
+        to: String,
+        placed: bool,
+        conn: Conn,
+        pass: GuestPass,
+        finder: ServerFinder,
+    ) -> Self {
+        let relayed = Box::pin(connect_home(to.clone(), conn, placed, pass, finder));
+        Self::Visiting { to, placed, relayed }
+    }
+
+    /// Waits for the next step. `read` says whether frames are wanted. Cancel-safe.
+    pub(super) async fn step(&mut self, read: bool) -> LinkEvent {
+        match self {
+            Self::Waiting(until) => {
+                sleep_until(*until).await;
+                LinkEvent::Waited
+            }
+            Self::Finding(find) => LinkEvent::Found(find.await),
+            Self::Dialling { to, placed, conn } => {
+                let to = to.clone();
+                let placed = *placed;
+                LinkEvent::Dialled { to, placed, conn: conn.await }
+            }
+            Self::Visiting { to, placed, relayed } => {
+                let to = to.clone();
+                let placed = *placed;
+                LinkEvent::Visited { to, placed, relayed: relayed.await }
+            }
+            Self::Up(conn) => {
+                let Conn { reader, writer, .. } = &mut **conn;
+                tokio::select! {
+                    wrote = writer.flush_some(), if writer.pending() > 0 => LinkEvent::Wrote(wrote),
+                    frame = reader.next(), if read => LinkEvent::Frame(frame),
+                    else => std::future::pending().await,
+                }
+            }
+        }
+    }
+
+    /// The connection, if it is established.
+    pub(super) fn conn(&mut self) -> Option<&mut Conn> {
+        match self {
+            Self::Up(conn) => Some(conn),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,547 @@
+//! Runs a client: connects the session, which does no I/O, to sockets, timers, files and the event
+//! channel.
+
+use super::backoff::Backoff;
+use super::connecting::{LinkEvent, LinkState};
+use super::device::Known;
+use super::event_queue::EventQueue;
+use super::handle::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
+use super::presence::PresenceRequests;
+use super::reachability::Reachability;
+use super::server_finder::{ServerFinder, address};
+use super::server_selector::ServerSelector;
+use super::session::{self, Identity, Output, Session, UnplacedMessages};
+use super::unsent::RoomOutcome;
+use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
+use bytes::Bytes;
+use rustchat_chat::event::Outcome;
+use rustchat_net::connection::ConnError;
+use rustchat_net::dial::Conn;
+use rustchat_net::security::Security;
+use rustchat_net::tls::{Fingerprint, KeyChanged};
+use rustchat_wire::client::{decode_server, encode_request};
+use rustchat_wire::message::{ClientMsg, OutcomeRun};
+use std::collections::BTreeMap;
+use std::io;
+use std::io::ErrorKind::{ConnectionReset, UnexpectedEof};
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+mod found;
+mod guest_access;
+mod leader_search;
+mod reconnect;
+
+/// Frames handled in a row before other events get their turn.
+const FRAMES_AT_ONCE: usize = 32;
+/// Delay between a write to the outbox and its sync.
+const SYNC_AFTER: Duration = Duration::from_millis(100);
+/// Time limit for sending the last frames on close.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The task of a running client.
+pub(super) struct Driver {
+    shared: Arc<ClientShared>,
+    session: Session,
+    finder: ServerFinder,
+    /// State directory and user name, for remembering the cluster.
+    memory: Option<(PathBuf, String)>,
+    link: LinkState,
+    /// The key that the server must prove.
+    security: Security,
+    /// Key of the connected cluster.
+    authority: Option<Fingerprint>,
+    /// The connection leads to another cluster, which relays it to the user's home cluster.
+    guest_pending: bool,
+    events: EventQueue,
+    questions: mpsc::Receiver<PendingQuestion>,
+    replies: BTreeMap<u64, AnswerSender>,
+    asked: u64,
+    backoff: Backoff,
+    /// Selects a server without a search.
+    selector: ServerSelector,
+    leader_search: leader_search::LeaderSearch,
+    /// Which addresses of the servers work from here.
+    reachability: Reachability,
+    /// Describes the cluster that answers in place of the known one.
+    stand_in: Option<String>,
+    begin: Instant,
+    sync_at: Option<Instant>,
+    syncing: Option<JoinHandle<io::Result<()>>>,
+}
+
+impl Driver {
+    pub(super) fn new(
+        config: ClientConfig,
+        shared: Arc<ClientShared>,
+        finder: ServerFinder,
+        events: EventQueue,
+        questions: mpsc::Receiver<PendingQuestion>,
+    ) -> Self {
+        let user = config.account.name.clone();
+        let device = shared.device();
+        let identity = Identity {
+            account: config.account,
+            device: device.id,
+            token: device.token.clone(),
+            key: device.key.clone(),
+            cluster: device.cluster,
+            generation: device.generation,
+            done: shared.outbox().done(),
+            had: device.read_here(),
+        };
+        drop(device);
+        Self {
+            session: Session::new(identity)
+                .starting_at(shared.take_places())
+                .noting(shared.log_places.clone()),
+            shared,
+            security: finder.finding.security,
+            authority: None,
+            guest_pending: false,
+            finder,
+            memory: config.state_dir.map(|dir| (dir, user)),
+            link: LinkState::Waiting(Instant::now()),
+            events,
+            questions,
+            replies: BTreeMap::new(),
+            asked: 0,
+            backoff: Backoff::default(),
+            selector: ServerSelector::default(),
+            leader_search: leader_search::LeaderSearch::default(),
+            reachability: Reachability::default(),
+            stand_in: None,
+            begin: Instant::now(),
+            sync_at: None,
+            syncing: None,
+        }
+    }
+
+    /// Runs until the program closes the client or an error is final.
+    pub(super) async fn run(mut self) {
+        let failed = loop {
+            if let Err(why) = self.step().await {
+                break why;
+            }
+            if self.shared.stop.is_cancelled() {
+                break ClientError::Closed;
+            }
+        };
+        self.end(failed).await;
+    }
+
+    /// Does all pending work, then waits for the next event.
+    async fn step(&mut self) -> Result<(), ClientError> {
+        self.absorb();
+        let now = self.now();
+        self.session.on_tick(now);
+        if let Some(presence) = self.session.take_presence() {
+            self.shared.presence.send_replace(presence);
+        }
+        self.act()?;
+        self.deliver_events();
+        // There may be new delivery markers to send.
+        self.act()?;
+        self.start_sync();
+        let read = self.events.has_room();
+        if !read {
+            self.session.on_reading_paused(self.now());
+        }
+        let shared = self.shared.clone();
+        let wake = self.session.wake().map(|ms| self.begin + Duration::from_millis(ms));
+        let sync_at = self.sync_at;
+        tokio::select! {
+            step = self.link.step(read) => self.on_step(step),
+            found = self.leader_search.find(&self.finder), if self.session.is_live() => {
+                self.on_better(found);
+            }
+            () = shared.stop.cancelled() => {}
+            () = shared.wake.notified() => {}
+            Some(asked) = self.questions.recv() => self.on_asked(asked),
+            () = self.events.moved() => {}
+            () = reconnect::until(wake) => {}
+            () = reconnect::until(sync_at), if self.syncing.is_none() => {}
+            result = synced(&mut self.syncing) => {
+                self.syncing = None;
+                return result.map_err(outbox_failed);
+            }
+        }
+        Ok(())
+    }
+
+    fn now(&self) -> u64 {
+        u64::try_from(self.begin.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Takes messages, markers and other requests from the shared state, and drops questions whose
+    /// answers are no longer wanted.
+    fn absorb(&mut self) {
+        let gone: Vec<u64> =
+            self.replies.iter().filter(|(_, r)| r.is_closed()).map(|(id, _)| *id).collect();
+        for id in gone {
+            self.replies.remove(&id);
+            self.session.forget(id);
+        }
+        let now = self.now();
+        let fresh = self.shared.take_messages(&mut self.session);
+        if !fresh.is_empty() {
+            self.sync_at.get_or_insert_with(|| Instant::now() + SYNC_AFTER);
+            self.session.queue(now, fresh);
+        }
+        for (id, (delivered, read)) in self.shared.take_marks() {
+            self.session.mark(now, id, delivered, read);
+        }
+        let PresenceRequests { settings, writing } = self.shared.take_presence_wishes();
+        if let Some(settings) = settings {
+            self.session.set_presence(settings);
+        }
+        if let Some(conversation) = writing {
+            self.session.on_writing(now, conversation);
+        }
+        if self.shared.reconnect.swap(false, Ordering::Relaxed) {
+            self.session.on_lost();
+            self.backoff.reset();
+            self.find();
+        }
+    }
+
+    fn on_asked(&mut self, asked: PendingQuestion) {
+        self.asked += 1;
+        self.replies.insert(self.asked, asked.answer);
+        self.session.ask(self.now(), self.asked, asked.question);
+    }
+
+    fn on_step(&mut self, step: LinkEvent) {
+        match step {
+            LinkEvent::Waited => self.retry_now(),
+            LinkEvent::Found(Ok(found)) => self.on_found(found),
+            LinkEvent::Found(Err(lost)) => self.on_no_leader(lost),
+            LinkEvent::Dialled { to, placed, conn: Ok(conn) } => self.on_dialled(to, placed, conn),
+            LinkEvent::Dialled { to, conn: Err(why), .. } => self.on_not_dialled(to, &why),
+            LinkEvent::Visited { to, placed, relayed } => self.on_guest_answer(to, placed, relayed),
+            LinkEvent::Frame(Ok(Some(frame))) => self.on_frames(frame),
+            LinkEvent::Frame(Ok(None)) => self.cut("the server closed the connection".into()),
+            LinkEvent::Frame(Err(why)) => self.cut(why.to_string()),
+            LinkEvent::Wrote(Ok(_)) => {}
+            LinkEvent::Wrote(Err(why)) => self.lost(why.to_string()),
+        }
+    }
+
+    /// Checks the server's key before anything is sent.
+    fn on_dialled(&mut self, to: String, placed: bool, conn: Conn) {
+        self.reachability.connected(&to, placed);
+        self.authority = conn.authority;
+        // Redirects must lead to a server of the same cluster.
+        self.security = self.security.expecting(conn.authority);
+        match conn.authority {
+            Some(key) if !self.is_trusted(key, &to) => {
+                let error = ClientError::NewCluster { server: to, key };
+                // A client that was connected before keeps trying if an unknown cluster answers.
+                match self.guest_pending && self.session.has_been_live() {
+                    true => self.wait(None, error.to_string()),
+                    false => self.session.on_fatal_error(error),
+                }
+            }
+            _ if self.guest_pending => self.connect_as_guest(to, placed, conn),
+            _ => {
+                self.session.set_relay(None);
+                self.link = LinkState::Up(Box::new(conn));
+                self.session.on_connected(self.now(), to, placed);
+            }
+        }
+    }
+
+    /// Handles a failed connection. If the server shows another key than the named or remembered
+    /// one, the client ends so that the user notices, unless it was connected before.
+    fn on_not_dialled(&mut self, to: String, why: &io::Error) {
+        if let Some(back) = self.reachability.failed(&to) {
+            return self.dial(back, true);
+        }
+        match KeyChanged::of(why) {
+            Some(KeyChanged { expected, found })
+                if !self.session.has_been_live() && self.is_named(expected) =>
+            {
+                self.session.on_fatal_error(ClientError::KeyChanged {
+                    server: to,
+                    expected,
+                    found,
+                });
+            }
+            _ => {
+                if let Some(referrer) = self.reachability.take_referrer() {
+                    return self.dial(referrer, true);
+                }
+                match why.kind() {
+                    io::ErrorKind::TimedOut => self.selector.failed(),
+                    // Closed right after the connection was accepted: the server is most likely
+                    // full.
+                    kind => self.crowded(matches!(kind, UnexpectedEof | ConnectionReset)),
+                }
+                self.wait(None, format!("{to}: {why}"));
+            }
+        }
+    }
+
+    fn is_named(&self, key: Fingerprint) -> bool {
+        self.finder.finding.security.expected == Some(key) || self.finder.pins.has(key)
+    }
+
+    /// True if the key was named or remembered, the server runs on this machine, or the user
+    /// accepts new keys.
+    fn is_trusted(&self, key: Fingerprint, server: &str) -> bool {
+        let given = self.finder.finding.security;
+        let named = self.is_named(key);
+        let (host, _) = server.rsplit_once(':').unwrap_or((server, ""));
+        let host = host.trim_start_matches('[').trim_end_matches(']');
+        let here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
+        named || given.trust_new || here
+    }
+
+    /// Handles a frame and those already received after it.
+    fn on_frames(&mut self, frame: Bytes) {
+        let now = self.now();
+        let mut next = Some(frame);
+        let mut left = FRAMES_AT_ONCE;
+        while let Some(frame) = next.take() {
+            match decode_server(frame) {
+                Ok(message) => self.session.on_msg(now, message),
+                Err(why) => return self.lost(why.to_string()),
+            }
+            self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
+            left -= 1;
+            let buffered = match self.link.conn() {
+                Some(conn) if left > 0 && self.session.is_up() => conn.reader.buffered(),
+                _ => Ok(None),
+            };
+            match buffered {
+                Ok(frame) => next = frame,
+                Err(why) => return self.lost(why.to_string()),
+            }
+        }
+    }
+
+    fn send_frame(&mut self, message: &ClientMsg) {
+        if let Some(conn) = self.link.conn() {
+            let with_changes = self.session.requests.wants_changes(message);
+            conn.writer.push(&encode_request(message, with_changes));
+        }
+    }
+
+    /// Carries out the session's outputs.
+    fn act(&mut self) -> Result<(), ClientError> {
+        while let Some(output) = self.session.pop() {
+            match output {
+                Output::Send(message) => self.send_frame(&message),
+                Output::Event(event) => self.on_event(event),
+                Output::Confirmed(upto) => {
+                    self.shared.outbox().confirm(upto);
+                    self.shared.moved.notify_waiters();
+                }
+                Output::Refused(number, why) => self.shared.outbox().refuse(number, why),
+                Output::Accepted(first, count) => self.shared.outbox().accept(first, count),
+                Output::Unplaced(outcomes) => {
+                    self.shared.outbox().place(|number| placed(&outcomes, number));
+                }
+                Output::Begins(at) => self.shared.device().begin_at(at),
+                Output::Settle(last) => {
+                    self.backoff.reset();
+                    self.stand_in = None;
+                    self.finder.settled = true;
+                    if !self.guest_pending {
+                        self.selector.served_by(self.session.node_id);
+                    }
+                    self.shared.settle(last, &self.session)?;
+                    self.shared.moved.notify_waiters();
+                    if guest_access::lacks_certificate(&self.shared.device()) {
+                        self.session.certify(self.now());
+                    }
+                }
+                Output::Token(token) => {
+                    self.shared.device().set_token(token).map_err(state_failed)?;
+                }
+                Output::Met { cluster, name } => {
+                    self.finder.check_key(self.session.server(), cluster, &name, self.authority)?;
+                }
+                Output::Certificate(said) => {
+                    self.shared.device().set_certificate(said).map_err(state_failed)?;
+                }
+                Output::Known(known) => self.remember(&known)?,
+                Output::Renew => self.selector.failed(),
+                Output::Began { restored: backup, began_ms } => {
+                    let had = self.shared.device().have.clone();
+                    self.events.push(ClientEvent::Restored { backup, began_ms, had });
+                }
+                Output::ForgetHad => {
+                    self.shared.device().save_have(BTreeMap::new()).map_err(state_failed)?;
+                }
+                Output::RenewKeeping => self.renew_keeping()?,
+                Output::Reply(handle, result) => {
+                    let reply = self.replies.remove(&handle);
+                    if let Some(reply) = reply.and_then(|reply| reply.send(result)) {
+                        self.replies.insert(handle, reply);
+                    }
+                }
+                // The home cluster serves its guests itself, so it never redirects them.
+                Output::Redirect(_) if self.guest_pending => {
+                    self.lost("the home cluster sent a redirect".into());
+                }
+                Output::Redirect(to) => self.dial(address(&to), true),
+                Output::Close { retry_ms, why } => self.wait(retry_ms, why),
+                Output::Crowded => self.crowded(true),
+                Output::Failed(why) => return Err(why),
+            }
+        }
+        Ok(())
+    }
+
+    /// Passes events to the program, and marks messages that it has taken as delivered.
+    fn deliver_events(&mut self) {
+        let now = self.now();
+        let by_hand = self.shared.marks_by_hand.load(Ordering::Relaxed);
+        for (id, seq) in self.events.deliver(|run| !by_hand && !self.session.is_own(run)) {
+            self.session.mark(now, id, seq, 0);
+        }
+    }
+
+    fn find(&mut self) {
+        self.events.push(ClientEvent::Connection(Connection::Discovering));
+        self.link = LinkState::find(self.finder.clone());
+    }
+
+    fn dial(&mut self, to: String, placed: bool) {
+        let connecting = Connection::Connecting { to: to.clone() };
+        self.events.push(ClientEvent::Connection(connecting));
+        self.link = LinkState::dial(to, placed, self.finder.finding.from, self.security);
+    }
+
+    /// Remembers a cluster, its key and its servers.
+    fn remember(&mut self, known: &session::Known) -> Result<(), ClientError> {
+        self.shared.set_server((!self.guest_pending).then(|| OwnServer {
+            cluster: known.cluster,
+            address: self.session.server().to_owned(),
+            security: self.security,
+        }));
+        if let Some(found) = self.authority {
+            self.finder.pins.add(known.cluster, &known.name, found).map_err(state_failed)?;
+        }
+        let mut device = self.shared.device();
+        let bound = (device.cluster, device.generation);
+        if bound != (Some(known.cluster), Some(known.generation)) {
+            let cluster = known.cluster;
+            let generation = known.generation;
+            device.bind(cluster, generation, &known.name).map_err(state_failed)?;
+        }
+        self.finder.learned = known.servers.iter().map(address).collect();
+        device.keep_servers(&self.finder.learned).map_err(state_failed)?;
+        let aside = device.is_aside();
+        drop(device);
+        if !self.guest_pending {
+            self.selector.set_servers(&known.servers);
+        }
+        self.finder.bound = Some(known.cluster);
+        self.finder.last = Some(known.cluster);
+        self.finder.known_name.clone_from(&known.name);
+        if let Some((state, user)) = self.memory.as_ref().filter(|_| !aside) {
+            let known = Known {
+                cluster: known.cluster.to_string(),
+                name: known.name.clone(),
+                servers: self.finder.learned.clone(),
+            };
+            known.keep(state, user);
+        }
+        Ok(())
+    }
+
+    /// Gives the device a new identity and renumbers the messages without an outcome.
+    fn renew_keeping(&mut self) -> Result<(), ClientError> {
+        let mut device = self.shared.device();
+        device.renew().map_err(state_failed)?;
+        self.session.renewed_keeping(device.id, device.key.clone());
+        drop(device);
+        self.shared.renumber_messages().map_err(outbox_failed)?;
+        self.find();
+        Ok(())
+    }
+
+    /// Starts to sync the outbox in the background if a sync is due.
+    fn start_sync(&mut self) {
+        if self.syncing.is_none() && self.sync_at.is_some_and(|at| Instant::now() >= at) {
+            self.sync_at = None;
+            let file = self.shared.outbox().unsynced();
+            self.syncing = file.map(|file| tokio::task::spawn_blocking(move || file.sync_data()));
+        }
+    }
+
+    /// Closes the connection, releases the device and reports the reason.
+    async fn end(mut self, why: ClientError) {
+        if let Err(error) = self.last_marks() {
+            tracing::warn!(event = "client.end", %error, "cannot send the read markers");
+        }
+        if let Some(conn) = self.link.conn() {
+            drop(tokio::time::timeout(CLOSE_TIMEOUT, close(conn)).await);
+        }
+        if let Err(error) = self.shared.outbox().close() {
+            tracing::warn!(event = "client.outbox", %error, "cannot close the outbox");
+        }
+        self.shared.device().release();
+        if why != ClientError::Closed {
+            self.shared.fail(why.clone());
+        }
+        self.shared.presence.send_replace(Presence::default());
+        self.shared.ended.cancel();
+        for (_, reply) in std::mem::take(&mut self.replies) {
+            drop(reply.send(Err(why.clone())));
+        }
+        self.questions.close();
+        if why != ClientError::Closed {
+            self.events.push(ClientEvent::Connection(Connection::Failed(why)));
+        }
+        tokio::select! {
+            () = self.events.drain() => {}
+            () = self.shared.stop.cancelled() => {}
+        }
+    }
+}
+
+/// Sends pending frames and reads until the server closes. Closing while the server still sends
+/// could lose the last markers.
+async fn close(conn: &mut Conn) -> Result<(), ConnError> {
+    conn.writer.finish().await?;
+    while conn.reader.next().await?.is_some() {}
+    Ok(())
+}
+
+/// The state of an accepted message, as the server reports it.
+fn placed(unplaced: &UnplacedMessages, number: u64) -> RoomOutcome {
+    let has = |run: &&OutcomeRun| {
+        (run.first_number..run.first_number + u64::from(run.count)).contains(&number)
+    };
+    // The ranges of refused messages come first, and may have others between them.
+    match unplaced.outcomes.iter().rfind(has).map(|run| run.outcome) {
+        Some(Outcome::Refused(refusal)) => RoomOutcome::Refused(refusal),
+        None if unplaced.is_complete => RoomOutcome::There,
+        _ => RoomOutcome::Unknown,
+    }
+}
+
+fn outbox_failed(why: io::Error) -> ClientError {
+    ClientError::State(format!("cannot write the outbox: {why}"))
+}
+
+fn state_failed(why: io::Error) -> ClientError {
+    ClientError::State(format!("cannot write to the state directory: {why}"))
+}
+
+/// Waits for the running sync; pending forever if there is none.
+async fn synced(syncing: &mut Option<JoinHandle<io::Result<()>>>) -> io::Result<()> {
+    match syncing {
+        Some(task) => task.await.unwrap_or_else(|error| Err(io::Error::other(error))),
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,127 @@
+//! Reacts to lost connections: decides when and where to reconnect.
+
+use super::Driver;
+use super::found::no_leader;
+use crate::connecting::{LinkEvent, LinkState};
+use crate::server_finder::{FoundServer, address};
+use crate::unsent::RoomOutcome;
+use crate::{ClientError, ClientEvent, Connection};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+impl Driver {
+    /// Passes on an event, and learns from it which server leads.
+    pub(super) fn on_event(&mut self, event: ClientEvent) {
+        let cluster = match &event {
+            ClientEvent::Cluster(state) => Some(*state),
+            _ => None,
+        };
+        // A message for a room of another cluster comes back once that cluster has appended it to
+        // the room.
+        if let ClientEvent::Messages(run) = &event
+            && run.group == 0
+            && run.device == self.session.device()
+        {
+            let numbers = run.first_number..run.first_number + run.count();
+            let result = |number: u64| {
+                if numbers.contains(&number) { RoomOutcome::There } else { RoomOutcome::Unknown }
+            };
+            self.shared.outbox().place(result);
+        }
+        self.events.push(event);
+        let Some(state) = cluster else { return };
+        self.selector.led_by(state.leader);
+        // Guests do not search: the relaying server has no influence on the leader of their home
+        // cluster.
+        self.leader_search.on_leader(state.leader.is_some() || self.guest_pending, rand::random());
+        if state.leader.is_none()
+            && state.live <= state.voters / 2
+            && state.voters > 0
+            && !self.session.is_live()
+        {
+            // Without a majority this server cannot complete a login. Another one may.
+            self.selector.failed();
+            self.lost(no_leader(state));
+        }
+    }
+
+    /// Leaves a server without a leader for one that has a leader.
+    pub(super) fn on_better(&mut self, found: FoundServer) {
+        tracing::debug!(
+            event = "client.leaves",
+            seat = self.session.node_id,
+            "leaving a server without a leader"
+        );
+        self.session.on_lost();
+        self.selector.lost(self.now());
+        self.on_step(LinkEvent::Found(Ok(found)));
+    }
+
+    /// Connects to the next known server, or searches for the leader.
+    pub(super) fn retry_now(&mut self) {
+        // Nobody has sent the client where it goes next.
+        drop(self.reachability.take_referrer());
+        let to = self.selector.choose(self.now(), rand::random()).map(address);
+        let to = to.filter(|_| !self.reachability.is_limited());
+        match to {
+            Some(to) => self.dial(to, true),
+            None => self.find(),
+        }
+    }
+
+    /// Adapts the backoff to a server that is full (`crowded`) or that failed for another reason.
+    pub(super) fn crowded(&mut self, crowded: bool) {
+        self.backoff.find(crowded);
+        // Guests keep searching every other time, to notice when their home cluster is back.
+        if crowded && !self.guest_pending {
+            self.selector.crowded(self.now());
+        }
+    }
+
+    /// The server closed the connection. If it never answered the hello, it is most likely full.
+    pub(super) fn cut(&mut self, why: String) {
+        if self.session.is_greeting() {
+            self.crowded(true);
+        }
+        self.lost(why);
+    }
+
+    /// Sends the last delivery and read markers.
+    pub(super) fn last_marks(&mut self) -> Result<(), ClientError> {
+        let now = self.now();
+        for (id, (delivered, read)) in self.shared.take_marks() {
+            self.session.mark(now, id, delivered, read);
+        }
+        self.session.on_end();
+        self.act()
+    }
+
+    pub(super) fn lost(&mut self, why: String) {
+        self.session.on_lost();
+        self.wait(None, why);
+    }
+
+    pub(super) fn wait_for(&mut self, retry_ms: u64) {
+        self.link = LinkState::Waiting(Instant::now() + Duration::from_millis(retry_ms));
+    }
+
+    /// Schedules the next attempt: after the backoff, but not before `retry_ms` if the server gave
+    /// one.
+    pub(super) fn wait(&mut self, retry_ms: Option<u64>, why: String) {
+        let why = self.stand_in.clone().unwrap_or(why);
+        self.selector.lost(self.now());
+        let wait = self.backoff.next(rand::random());
+        let retry_ms = retry_ms.map_or(wait, |ms| ms.max(wait).saturating_add(wait / 4));
+        self.wait_for(retry_ms);
+        tracing::debug!(event = "client.waiting", retry_ms, %why, "disconnected");
+        self.events.push(ClientEvent::Connection(Connection::Waiting { retry_ms, why }));
+    }
+}
+
+/// Resolves at `time`, or never if there is none.
+pub(super) async fn until(time: Option<Instant>) {
+    match time {
+        Some(time) => sleep_until(time).await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,182 @@
+//! Exports a conversation as a timeline, together with the cluster's own events.
+
+use super::{Client, ClientError, FoundUser, SearchError, SearchPart, SearchQuery};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_chat::refusal::Refusal;
+use rustchat_net::survey::{ask_all, read_back};
+use rustchat_os::clock::now_ms;
+use rustchat_report::NodeReport;
+use rustchat_report::event_text::{self, EventLine};
+use rustchat_report::timeline::Timeline;
+use rustchat_report::transcript::{Format, Transcript};
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write};
+use std::path::Path;
+use std::time::Duration;
+
+/// How long to wait for the events of a server.
+const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
+/// Number of extra messages read before the start time: messages from other clusters may be stored
+/// after newer ones.
+const LOOK_BACK_MESSAGES: u64 = 256;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportRequest {
+    /// `#ops`, or the name of the other user.
+    pub place: String,
+    pub own_name: String,
+    /// Start time in milliseconds of UNIX time; 0 exports from the beginning.
+    pub from_ms: u64,
+    /// End time, exclusive.
+    pub to_ms: u64,
+    pub format: Format,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Exported {
+    pub messages: u64,
+    pub events: u64,
+    /// Servers that do not answer. Events that only they know are missing.
+    pub silent: Vec<String>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error("cannot write: {0}")]
+    Write(#[from] io::Error),
+}
+
+/// Writes the timeline, the oldest entries first.
+pub async fn export(
+    client: &Client,
+    order: &ExportRequest,
+    out: &mut impl Write,
+) -> Result<Exported, ExportError> {
+    let Scope { id, visible_from, other } = find(client, &order.place).await?;
+    // Timestamps never decrease unless the other user belongs to another cluster.
+    let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
+    let times = order.from_ms..order.to_ms;
+    let (events, silent) = events(client, order.from_ms).await;
+    let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
+    let mut transcript = Transcript::new(order.format, &order.place);
+    out.write_all(transcript.head(order.from_ms, order.to_ms.min(now_ms())).as_bytes())?;
+    let mut exported = Exported { silent, ..Exported::default() };
+    let mut next = first(client, order).await?.max(visible_from);
+    let mut is_over = false;
+    while !is_over {
+        let page = client.history(id, next, next + limits::FETCH_MESSAGES - 1, false).await?;
+        let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= order.to_ms;
+        is_over = page.last().is_none_or(is_late);
+        next = page.last().map_or(next, |last| last.last_seq() + 1);
+        for run in page.iter().filter(|run| !run.is_placeholder() && times.contains(&run.at_ms)) {
+            while let Some(event) = events.next_if(|event| event.at_ms <= run.at_ms) {
+                out.write_all(transcript.event(&event).as_bytes())?;
+                exported.events += 1;
+            }
+            let author = author(run, other.as_ref(), &order.own_name);
+            out.write_all(transcript.run(run, author).as_bytes())?;
+            let changes = run.bodies.iter().filter(|body| body.is_change()).count() as u64;
+            exported.messages += run.count() - changes;
+        }
+    }
+    for event in events {
+        out.write_all(transcript.event(&event).as_bytes())?;
+        exported.events += 1;
+    }
+    out.flush()?;
+    Ok(exported)
+}
+
+/// Like [`export`], into a new file. Deletes the file if the export fails.
+pub async fn export_to(
+    client: &Client,
+    order: &ExportRequest,
+    file: &Path,
+) -> Result<Exported, ExportError> {
+    let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
+    let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
+    let exported = export(client, order, &mut BufWriter::new(new)).await;
+    if exported.is_err() {
+        // A partial file could be mistaken for a complete one.
+        drop(fs::remove_file(file));
+    }
+    exported
+}
+
+struct Scope {
+    id: ConversationId,
+    /// Seq of the first message that the user may see.
+    visible_from: u64,
+    /// The other user, in a direct conversation.
+    other: Option<FoundUser>,
+}
+
+/// Finds a room, or the conversation with a user, by name.
+async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
+    let unknown = ClientError::Refused(Refusal::NoSuchConversation);
+    if let Some(title) = name.strip_prefix('#') {
+        let rooms = client.rooms(title).await?;
+        let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
+        let visible_from = room.room.map_or(1, |room| room.visible_from);
+        return Ok(Scope { id: room.id, visible_from, other: None });
+    }
+    let other = client.lookup(name).await?;
+    let id = other.conversation.ok_or(unknown)?;
+    Ok(Scope { id, visible_from: 1, other: Some(other) })
+}
+
+/// The seq at which reading starts. Found by a search for the last message before the start time.
+async fn first(client: &Client, order: &ExportRequest) -> Result<u64, ClientError> {
+    if order.from_ms == 0 {
+        return Ok(1);
+    }
+    let place = order.place.clone();
+    let before_ms = order.from_ms;
+    let last = SearchQuery { place, before_ms, limit: 1, ..SearchQuery::default() };
+    let mut search = client.search(last).await?;
+    while let Some(part) = search.next().await {
+        match part {
+            Ok(SearchPart::Found { runs, .. }) => {
+                if let Some(run) = runs.first() {
+                    return Ok(run.first_seq.saturating_sub(LOOK_BACK_MESSAGES).max(1));
+                }
+            }
+            Err(SearchError::Client(error)) => return Err(error),
+            // There is no earlier message, or the server cannot search.
+            Ok(SearchPart::End { .. }) | Err(SearchError::Older) => break,
+        }
+    }
+    Ok(1)
+}
+
+fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> &'a str {
+    match other {
+        _ if !run.sender_name.is_empty() => &run.sender_name,
+        // An administrator changed the room.
+        None => "",
+        Some(other) if other.user == run.sender => &other.name,
+        Some(_) => own_name,
+    }
+}
+
+/// The cluster's events from this time on, the oldest first, and the servers that do not answer.
+/// There are none for a guest of another cluster, who cannot reach the servers.
+async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) {
+    let Some((server, security)) = client.served_by() else { return Default::default() };
+    let rows = ask_all(vec![server], EVENTS_TIMEOUT, Some(0), security).await;
+    let mut timeline = Timeline::of_whole_past();
+    for row in &rows {
+        timeline.take(row);
+    }
+    read_back(&rows, &mut timeline, from_ms, (EVENTS_TIMEOUT, security)).await;
+    let answers = rows.iter().filter_map(NodeReport::fresh);
+    let voters = answers.map(|status| status.voters).max();
+    let silent = rows.iter().filter(|row| row.fresh().is_none()).map(NodeReport::name);
+    let mut lines = event_text::lines(&timeline, voters);
+    lines.reverse();
+    (lines, silent.collect())
+}

@@ -1,0 +1,334 @@
+//! Turns received messages into one stream per conversation: ordered, without gaps or duplicates.
+//! Missing messages are fetched after a short wait. Those that retention has removed are skipped.
+
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How long a message waits for earlier ones that are missing, in milliseconds: an outcome may
+/// overtake the push of the same entry.
+const GAP_MS: u64 = 100;
+/// Messages that are known to exist are fetched if nothing arrives for this long, in milliseconds.
+const QUIET_MS: u64 = 1500;
+/// Delay before a fetch that returned nothing is repeated, in milliseconds.
+const RETRY_DELAY_MS: u64 = 500;
+/// Maximum number of concurrent fetches.
+const FETCHES: usize = 4;
+
+/// A range of missing messages; both sequence numbers are included.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Missing {
+    pub conversation: ConversationId,
+    pub from: u64,
+    pub to: u64,
+}
+
+#[derive(Debug)]
+struct Stream {
+    /// Sequence number of the next message to pass on.
+    next: u64,
+    /// Highest sequence number that is known to exist.
+    top: u64,
+    /// Messages held back because earlier ones are missing, by first sequence number. All above
+    /// `next`.
+    held: BTreeMap<u64, Run>,
+    /// Since when messages are missing.
+    since: u64,
+    /// Set after a fetch that left a gap: the next one is due at `since`, without the usual delay.
+    eager: bool,
+    fetching: bool,
+}
+
+/// Sequence numbers at which the messages of a conversation may begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct StartSeqs {
+    /// The first unread message.
+    pub unread: u64,
+    /// The first message for a device that must miss nothing of a new conversation.
+    pub new: u64,
+    /// The first message that the user may see.
+    pub visible: u64,
+}
+
+impl Default for StartSeqs {
+    fn default() -> Self {
+        Self { unread: 1, new: 1, visible: 1 }
+    }
+}
+
+impl StartSeqs {
+    /// The start positions of a direct conversation that the user has read up to `read`.
+    #[must_use]
+    pub(super) fn after(read: u64) -> Self {
+        Self { unread: read + 1, ..Self::default() }
+    }
+}
+
+/// Positions at which a device continues, regardless of what the user has read elsewhere.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StartPositions {
+    /// The last sequence number that the device has, per conversation.
+    pub at: BTreeMap<ConversationId, u64>,
+    /// `at` covers all conversations, so any other is new and starts at its first message. If
+    /// false, other conversations start with their unread messages.
+    pub complete: bool,
+}
+
+/// Received messages of all conversations.
+#[derive(Debug, Default)]
+pub(super) struct Inbox {
+    streams: BTreeMap<ConversationId, Stream>,
+    /// Where an earlier process stopped. Unread messages begin after these positions.
+    had: BTreeMap<ConversationId, u64>,
+    /// Exact positions at which to continue, if given.
+    places: Option<StartPositions>,
+    /// The positions are from another generation, so later messages may have been replaced.
+    replaced: bool,
+    /// Conversations with missing messages.
+    gaps: BTreeSet<ConversationId>,
+    /// Set after the first login: a conversation that appears now is new and starts at its first
+    /// message.
+    live: bool,
+    held_bytes: usize,
+    heard_at: u64,
+    fetches: usize,
+}
+
+impl Inbox {
+    /// Creates an inbox for a device that already has the messages up to these positions.
+    #[must_use]
+    pub(super) fn new(had: BTreeMap<ConversationId, u64>) -> Self {
+        Self { had, ..Self::default() }
+    }
+
+    /// Creates an inbox that continues where the device stopped.
+    #[must_use]
+    pub(super) fn resuming(places: StartPositions) -> Self {
+        Self { places: Some(places), ..Self::default() }
+    }
+
+    /// True if messages of an earlier process were shown and the streams continue after them.
+    #[must_use]
+    pub(super) fn was_shown(&self) -> bool {
+        self.places.as_ref().is_some_and(|places| !places.complete && !places.at.is_empty())
+    }
+
+    /// True if the program shows the latest messages, and loads earlier ones on demand. Other
+    /// programs get all unread messages.
+    #[must_use]
+    pub(super) fn is_for_screen(&self) -> bool {
+        self.places.as_ref().is_some_and(|places| !places.complete)
+    }
+
+    /// Returns the inbox for another generation of the cluster. A device with its own positions
+    /// continues before the first message that may have been replaced.
+    #[must_use]
+    pub(super) fn begin_again(&self) -> Self {
+        let Some(places) = self.places.as_ref().filter(|places| places.complete) else {
+            let places = self.places.as_ref().map(|_| StartPositions::default());
+            return Self { places, ..Self::default() };
+        };
+        let mut at = places.at.clone();
+        at.extend(self.positions());
+        let places = Some(StartPositions { at, complete: true });
+        Self { places, replaced: true, ..Self::default() }
+    }
+
+    /// The last sequence number passed on, per conversation.
+    #[must_use]
+    pub(super) fn positions(&self) -> BTreeMap<ConversationId, u64> {
+        self.streams.iter().map(|(id, stream)| (*id, stream.next - 1)).collect()
+    }
+
+    /// Adds a conversation of the user. Its last message is `last`.
+    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: StartSeqs, last: u64) {
+        let stream = self.stream(now, id, begin);
+        // Invisible messages never arrive: the user was not in the room then.
+        stream.next = stream.next.max(begin.visible);
+        stream.top = stream.top.max(last).max(stream.next - 1);
+        self.check(now, id);
+    }
+
+    /// Removes a room that the user has left.
+    pub(super) fn forget(&mut self, id: ConversationId) {
+        if let Some(stream) = self.streams.remove(&id) {
+            self.held_bytes -= stream.held.values().map(bytes).sum::<usize>();
+            self.fetches -= usize::from(stream.fetching);
+        }
+        self.gaps.remove(&id);
+    }
+
+    /// Ends the initial synchronization: messages from now on are live.
+    pub(super) fn ready(&mut self, now: u64) {
+        self.live = true;
+        self.heard_at = now;
+    }
+
+    /// Handles the loss of the connection, which also ends the running fetches.
+    pub(super) fn lost(&mut self) {
+        self.fetches = 0;
+        self.streams.values_mut().for_each(|s| s.fetching = false);
+    }
+
+    /// Positions to report to the server: the last sequence number passed on, per conversation.
+    /// Only those that the server cannot derive from the user's read markers.
+    #[must_use]
+    pub(super) fn have(&self) -> Vec<(ConversationId, u64)> {
+        let rows = match &self.places {
+            _ if self.live => self.positions(),
+            Some(places) if !self.replaced => places.at.clone(),
+            _ => BTreeMap::new(),
+        };
+        rows.into_iter().take(limits::CLIENT_HAVE).collect()
+    }
+
+    /// Adds received messages, and appends those that can be passed on now to `out`.
+    pub(super) fn insert(&mut self, now: u64, run: Run, out: &mut Vec<Run>) {
+        self.heard_at = now;
+        let id = run.conversation;
+        let first = run.first_seq;
+        let stream = self.stream(now, id, StartSeqs { unread: first, ..StartSeqs::default() });
+        stream.top = stream.top.max(run.last_seq());
+        if run.is_placeholder() {
+            stream.next = stream.next.max(run.last_seq().saturating_add(1));
+        }
+        if first <= stream.next {
+            emit(stream, run, out);
+            let mut freed = 0;
+            while let Some(entry) = stream.held.first_entry()
+                && *entry.key() <= stream.next
+            {
+                let run = entry.remove();
+                freed += bytes(&run);
+                emit(stream, run, out);
+            }
+            self.held_bytes -= freed;
+        } else if self.held_bytes + bytes(&run) <= limits::CLIENT_HELD_BYTES
+            && let Some(stream) = self.streams.get_mut(&id)
+            && stream.held.get(&first).is_none_or(|known| known.count() < run.count())
+        {
+            self.held_bytes += bytes(&run);
+            if let Some(shorter) = stream.held.insert(first, run) {
+                self.held_bytes -= bytes(&shorter);
+            }
+        }
+        self.check(now, id);
+    }
+
+    /// Handles the answer to a fetch, after its messages were inserted. `progress` says whether any
+    /// of them could be passed on.
+    pub(super) fn fetched(&mut self, now: u64, id: ConversationId, progress: bool) {
+        self.fetches = self.fetches.saturating_sub(1);
+        if let Some(stream) = self.streams.get_mut(&id) {
+            stream.fetching = false;
+            stream.eager = true;
+            stream.since = if progress { now } else { now + RETRY_DELAY_MS };
+        }
+    }
+
+    /// Sequence number of the next message to pass on in a conversation.
+    #[must_use]
+    pub(super) fn next(&self, id: ConversationId) -> Option<u64> {
+        self.streams.get(&id).map(|s| s.next)
+    }
+
+    /// Returns the ranges to fetch now.
+    pub(super) fn tick(&mut self, now: u64) -> Vec<Missing> {
+        let mut missing = Vec::new();
+        for id in &self.gaps {
+            let Some(stream) = self.streams.get_mut(id) else { continue };
+            if self.fetches >= FETCHES || stream.fetching || now < due(stream, self.heard_at) {
+                continue;
+            }
+            let before = stream.held.keys().next().map_or(stream.top, |first| first - 1);
+            let to = before.min(stream.next + limits::FETCH_MESSAGES - 1);
+            missing.push(Missing { conversation: *id, from: stream.next, to });
+            stream.fetching = true;
+            self.fetches += 1;
+        }
+        missing
+    }
+
+    /// When [`Inbox::tick`] has something to do next.
+    #[must_use]
+    pub(super) fn wake(&self) -> Option<u64> {
+        if self.fetches >= FETCHES {
+            return None;
+        }
+        let open = self.gaps.iter().filter_map(|id| self.streams.get(id));
+        open.filter(|s| !s.fetching).map(|s| due(s, self.heard_at)).min()
+    }
+
+    /// Bytes held back because earlier messages are missing.
+    #[must_use]
+    pub(super) const fn held_bytes(&self) -> usize {
+        self.held_bytes
+    }
+
+    fn stream(&mut self, now: u64, id: ConversationId, begin: StartSeqs) -> &mut Stream {
+        let first = begin.unread;
+        let had = self.had.get(&id).map_or(0, |seq| seq.saturating_add(1));
+        let place = self.places.as_ref().and_then(|places| match places.at.get(&id) {
+            Some(seq) if self.replaced => Some(first.min(seq.saturating_add(1))),
+            Some(seq) => Some(seq.saturating_add(1)),
+            None => places.complete.then_some(begin.new),
+        });
+        let next = match place {
+            Some(next) => next,
+            None if self.live => had.max(begin.new),
+            None => first.max(had),
+        };
+        // A server may name any position.
+        let next = next.max(1);
+        self.streams.entry(id).or_insert_with(|| Stream {
+            next,
+            top: next - 1,
+            held: BTreeMap::new(),
+            since: now,
+            eager: false,
+            fetching: false,
+        })
+    }
+
+    /// Updates whether messages are missing, and since when.
+    fn check(&mut self, now: u64, id: ConversationId) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        if stream.top < stream.next {
+            self.gaps.remove(&id);
+        } else if self.gaps.insert(id) {
+            stream.since = now;
+            stream.eager = false;
+        }
+    }
+}
+
+fn due(stream: &Stream, heard_at: u64) -> u64 {
+    if stream.eager {
+        stream.since
+    } else if stream.held.is_empty() {
+        stream.since.max(heard_at) + QUIET_MS
+    } else {
+        stream.since + GAP_MS
+    }
+}
+
+/// Passes on the new part of a run that starts at or before `next`.
+fn emit(stream: &mut Stream, mut run: Run, out: &mut Vec<Run>) {
+    let last = run.last_seq();
+    if last < stream.next {
+        return;
+    }
+    let known = stream.next - run.first_seq;
+    if known > 0 {
+        run.bodies.drain(..usize::try_from(known).unwrap_or(usize::MAX));
+        run.first_seq += known;
+        run.first_number += known;
+    }
+    stream.next = last + 1;
+    out.push(run);
+}
+
+fn bytes(run: &Run) -> usize {
+    run.bodies.iter().map(|b| b.data.len() + size_of_val(b)).sum()
+}

@@ -1,0 +1,73 @@
+//! Key pair of a device. It is created on this machine, and the private key never leaves it. A
+//! signature proves that the client is the device, and not someone who has merely seen the token.
+
+use bytes::Bytes;
+use ring::rand::SystemRandom;
+use ring::signature::{Ed25519KeyPair, KeyPair};
+use rustchat_chat::ids::{ClusterId, DeviceId};
+use rustchat_wire::message::{Challenge, PublicKey};
+use rustchat_wire::proof;
+use std::fmt;
+use std::io;
+use std::sync::Arc;
+
+/// An Ed25519 key pair. Cheap to clone.
+#[derive(Clone)]
+pub struct DeviceKey {
+    pair: Arc<Ed25519KeyPair>,
+    /// The key pair in PKCS#8 form, as it is saved.
+    kept: Bytes,
+}
+
+impl fmt::Debug for DeviceKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("DeviceKey")
+    }
+}
+
+impl DeviceKey {
+    /// Generates a new key pair.
+    ///
+    /// # Errors
+    /// The system's random number generator fails.
+    pub fn generate() -> io::Result<Self> {
+        let kept = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
+            .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))?;
+        Self::read(kept.as_ref()).ok_or_else(|| io::Error::other("the key is damaged"))
+    }
+
+    /// Parses a saved key pair; `None` if it is invalid.
+    #[must_use]
+    pub fn read(kept: &[u8]) -> Option<Self> {
+        let pair = Ed25519KeyPair::from_pkcs8(kept).ok()?;
+        Some(Self { pair: Arc::new(pair), kept: Bytes::copy_from_slice(kept) })
+    }
+
+    /// The key pair in PKCS#8 form, for saving.
+    #[must_use]
+    pub const fn kept(&self) -> &Bytes {
+        &self.kept
+    }
+
+    #[must_use]
+    pub fn public(&self) -> PublicKey {
+        let mut key = PublicKey::default();
+        key.iter_mut().zip(self.pair.public_key().as_ref()).for_each(|(to, from)| *to = *from);
+        key
+    }
+
+    /// Signs the challenge of a login.
+    #[must_use]
+    pub fn sign(&self, cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Bytes {
+        let text = proof::login(cluster, device, challenge);
+        Bytes::copy_from_slice(self.pair.sign(&text).as_ref())
+    }
+
+    /// Signs the challenge of a server of `cluster`, to connect there as a guest from the cluster
+    /// `home`.
+    #[must_use]
+    pub fn sign_visit(&self, cluster: ClusterId, challenge: &Challenge, home: ClusterId) -> Bytes {
+        let text = proof::visit(cluster, challenge, home);
+        Bytes::copy_from_slice(self.pair.sign(&text).as_ref())
+    }
+}

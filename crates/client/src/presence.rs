@@ -1,0 +1,197 @@
+//! Tracks the presence of other users as the server reports it, and sends the user's own.
+
+use super::session::{Output, Phase, Session};
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_wire::message::{ClientMsg, HAS_PRESENCE, PRESENCE, PresenceNews};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+/// Who is online and who is writing, of the users with whom this one has a direct conversation or a
+/// small room. See [`Client::presence`](super::Client::presence).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Presence {
+    /// False without a connection, if the server has no presence information, or if the client did
+    /// not ask. Then everything else is empty.
+    pub known: bool,
+    /// The users who are online. The others are offline or do not show it.
+    pub online: BTreeSet<UserId>,
+    /// The number of online members of each larger room.
+    pub rooms: BTreeMap<ConversationId, u32>,
+    /// The users who are writing a message, and where.
+    pub writing: BTreeSet<(ConversationId, UserId)>,
+}
+
+/// Whether a user shares their presence, and receives that of others. By default neither.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PresenceSettings {
+    /// Others may see that the user is online, and where they are writing.
+    pub visible: bool,
+    /// The server reports who else is online and who is writing.
+    pub others: bool,
+}
+
+/// Changes by the program that the driver has not taken yet.
+#[derive(Debug, Default)]
+pub(super) struct PresenceRequests {
+    pub settings: Option<PresenceSettings>,
+    /// The user is writing in this conversation.
+    pub writing: Option<ConversationId>,
+}
+
+/// The presence state of a session. Times are in milliseconds.
+#[derive(Debug, Default)]
+pub(super) struct PresenceTracker {
+    settings: PresenceSettings,
+    /// The settings that the server knows.
+    sent_settings: PresenceSettings,
+    known: Presence,
+    /// `known` has changed since the program got it.
+    is_news: bool,
+    /// When the users in `known.writing` are no longer shown there.
+    until: BTreeMap<(ConversationId, UserId), u64>,
+    /// Users whose message has just arrived, and until when reports that they are writing are
+    /// ignored as stale.
+    wrote: VecDeque<(u64, (ConversationId, UserId))>,
+    /// To be reported: the user is writing here.
+    writing: Option<ConversationId>,
+    /// The last such report, and when it may be repeated.
+    reported: Option<(ConversationId, u64)>,
+}
+
+fn ms(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+impl PresenceTracker {
+    /// Begins a connection. Returns the feature bits of the hello.
+    pub(super) fn hello(&mut self) -> u64 {
+        self.sent_settings = PresenceSettings { visible: false, others: self.settings.others };
+        if self.settings.others { PRESENCE } else { 0 }
+    }
+
+    pub(super) fn lost(&mut self) {
+        self.writing = None;
+        self.forget();
+    }
+
+    fn forget(&mut self) {
+        self.until.clear();
+        self.is_news |= self.known != Presence::default();
+        self.known = Presence::default();
+    }
+
+    /// The messages that are due for a server with these feature bits.
+    fn pump(&mut self, features: u64) -> Vec<ClientMsg> {
+        let mut frames = Vec::new();
+        if features & HAS_PRESENCE == 0 {
+            return frames;
+        }
+        if self.sent_settings != self.settings {
+            self.sent_settings = self.settings;
+            let PresenceSettings { visible, others } = self.settings;
+            frames.push(ClientMsg::SetPresence { visible, others });
+        }
+        frames.extend(self.writing.take().map(ClientMsg::Writing));
+        frames
+    }
+
+    fn on_news(&mut self, now: u64, news: PresenceNews) {
+        // An update may still arrive after the client has unsubscribed.
+        if !self.settings.others {
+            return;
+        }
+        self.is_news = true;
+        self.known.known = true;
+        for (user, online) in news.users {
+            if online {
+                self.known.online.insert(user);
+            } else {
+                self.known.online.remove(&user);
+            }
+        }
+        self.known.rooms.extend(news.rooms);
+        for writer in news.writing {
+            if !self.wrote.iter().any(|(until, wrote)| now < *until && *wrote == writer) {
+                self.until.insert(writer, now + ms(limits::WRITING_TIME));
+                self.known.writing.insert(writer);
+            }
+        }
+    }
+
+    /// Handles received messages: their sender no longer counts as writing.
+    pub(super) fn on_run(&mut self, now: u64, run: &Run) {
+        if !self.settings.others {
+            return;
+        }
+        let writer = (run.conversation, run.sender);
+        self.until.remove(&writer);
+        self.is_news |= self.known.writing.remove(&writer);
+        while self.wrote.front().is_some_and(|(until, _)| *until <= now) {
+            self.wrote.pop_front();
+        }
+        // A stale report can be delayed by one interval on each of two servers.
+        self.wrote.push_back((now + 2 * ms(limits::PRESENCE_INTERVAL), writer));
+    }
+
+    pub(super) fn tick(&mut self, now: u64) {
+        let writing = &mut self.known.writing;
+        let before = writing.len();
+        self.until.retain(|writer, until| {
+            let stays = now < *until;
+            if !stays {
+                writing.remove(writer);
+            }
+            stays
+        });
+        self.is_news |= writing.len() != before;
+    }
+
+    /// When [`PresenceTracker::tick`] has something to do.
+    pub(super) fn wake(&self) -> Option<u64> {
+        self.until.values().min().copied()
+    }
+}
+
+impl Session {
+    pub fn set_presence(&mut self, settings: PresenceSettings) {
+        self.presence.settings = settings;
+        if !settings.others {
+            self.presence.forget();
+        }
+        self.send_presence();
+    }
+
+    /// Reports that the user is writing, if others may know it. May be called on every keystroke.
+    pub fn on_writing(&mut self, now: u64, conversation: ConversationId) {
+        let presence = &mut self.presence;
+        let is_repeated = presence
+            .reported
+            .is_some_and(|(reported, until)| reported == conversation && now < until);
+        if self.phase != Phase::Live || !presence.settings.visible || is_repeated {
+            return;
+        }
+        presence.reported = Some((conversation, now + ms(limits::WRITING_INTERVAL)));
+        presence.writing = Some(conversation);
+        self.send_presence();
+    }
+
+    /// Who is online and who is writing, if that has changed since the last call.
+    pub fn take_presence(&mut self) -> Option<Presence> {
+        std::mem::take(&mut self.presence.is_news).then(|| self.presence.known.clone())
+    }
+
+    pub(super) fn on_presence(&mut self, now: u64, news: PresenceNews) {
+        self.presence.on_news(now, news);
+    }
+
+    /// Sends what the server does not know yet.
+    pub(super) fn send_presence(&mut self) {
+        if self.phase == Phase::Live {
+            let frames = self.presence.pump(self.features);
+            self.out.extend(frames.into_iter().map(Output::Send));
+        }
+    }
+}

@@ -1,0 +1,292 @@
+//! Parses search queries such as `disk "no space" from:bob in:#ops after:2h`.
+
+use jiff::Timestamp;
+use jiff::civil::{DateTime, Time};
+use jiff::tz::TimeZone;
+use rustchat_chat::search::Pattern;
+use rustchat_chat::{limits, units};
+
+/// The conditions that can be typed, without the colon.
+const KEYS: [&str; 4] = ["from", "in", "before", "after"];
+
+/// Empty texts and zeros set no condition.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SearchQuery {
+    /// A matching text contains all of these. They may be parts of words and may have spaces; case,
+    /// accents and width do not matter.
+    pub words: Vec<String>,
+    /// `name` or `name@cluster`.
+    pub author: String,
+    /// `#room`, or the name of the other user of a direct conversation.
+    pub place: String,
+    /// Committed at this time or later, in milliseconds of UNIX time.
+    pub after_ms: u64,
+    /// Committed before this time.
+    pub before_ms: u64,
+    /// Maximum number of results.
+    pub limit: u32,
+}
+
+/// Why a text is not a valid query.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum QueryError {
+    #[error("type what to look for, such as: disk full from:bob in:#ops after:2h")]
+    Empty,
+    #[error("from: wants a name such as bob")]
+    Author,
+    #[error("in: wants a room such as #ops, or a name such as bob")]
+    Place,
+    /// The value of this condition is not a time.
+    #[error("{0}: wants a date such as 2026-12-01, or 2h")]
+    Time(&'static str),
+    /// This condition appears twice.
+    #[error("{0}: can be given only once")]
+    Twice(&'static str),
+    #[error("after: must be earlier than before:")]
+    Order,
+    #[error("the search has too many words, or too long ones")]
+    Long,
+    /// A word that is empty once accents are removed.
+    #[error("no text can contain {0}")]
+    Nothing(String),
+}
+
+impl SearchQuery {
+    /// Reads a typed query. Times such as `2h` and `2026-12-01` are resolved with `now_ms` and
+    /// `zone`.
+    ///
+    /// # Errors
+    /// See [`QueryError`], whose texts are for people.
+    pub fn parse(text: &str, now_ms: u64, zone: &TimeZone) -> Result<Self, QueryError> {
+        let mut query = Self::default();
+        for (is_quoted, part) in parts(text) {
+            let condition = part.split_once([':', '：']).filter(|_| !is_quoted);
+            let known = condition.and_then(|(key, value)| {
+                let key = KEYS.into_iter().find(|known| known.eq_ignore_ascii_case(key))?;
+                Some((key, value))
+            });
+            match known {
+                Some((key, value)) => query.set(key, value, now_ms, zone)?,
+                None => query.words.push(part.to_owned()),
+            }
+        }
+        query.check()
+    }
+
+    fn set(
+        &mut self,
+        key: &'static str,
+        value: &str,
+        now_ms: u64,
+        zone: &TimeZone,
+    ) -> Result<(), QueryError> {
+        let name = value.trim_start_matches('@');
+        let is_first = match key {
+            "from" if name.is_empty() => return Err(QueryError::Author),
+            "in" if name.is_empty() => return Err(QueryError::Place),
+            "from" => std::mem::replace(&mut self.author, name.to_owned()).is_empty(),
+            "in" => std::mem::replace(&mut self.place, name.to_owned()).is_empty(),
+            _ => {
+                let at_ms = point_in_time(value, now_ms, zone).ok_or(QueryError::Time(key))?;
+                let limit = if key == "after" { &mut self.after_ms } else { &mut self.before_ms };
+                std::mem::replace(limit, at_ms.max(1)) == 0
+            }
+        };
+        if is_first { Ok(()) } else { Err(QueryError::Twice(key)) }
+    }
+
+    fn check(self) -> Result<Self, QueryError> {
+        if self == Self::default() {
+            return Err(QueryError::Empty);
+        }
+        if self.before_ms > 0 && self.after_ms >= self.before_ms {
+            return Err(QueryError::Order);
+        }
+        let bytes: usize = self.words.iter().map(String::len).sum();
+        if self.words.len() > limits::SEARCH_WORDS || bytes > limits::SEARCH_BYTES {
+            return Err(QueryError::Long);
+        }
+        let is_nothing = |word: &&String| Pattern::new(std::slice::from_ref(*word)).is_none();
+        match self.words.iter().find(is_nothing) {
+            Some(word) => Err(QueryError::Nothing(word.clone())),
+            None => Ok(self),
+        }
+    }
+}
+
+/// The parts of a query, and whether each was quoted. The last quote may be missing.
+fn parts(text: &str) -> Vec<(bool, &str)> {
+    let is_quote = |c: char| matches!(c, '"' | '“' | '”' | '„' | '＂');
+    let mut parts = Vec::new();
+    let mut rest = text.trim_start();
+    while !rest.is_empty() {
+        let quoted = rest.strip_prefix(is_quote);
+        let body = quoted.unwrap_or(rest);
+        let end = match quoted {
+            Some(_) => body.find(is_quote),
+            None => body.find(char::is_whitespace),
+        };
+        let (part, after) = body.split_at(end.unwrap_or(body.len()));
+        if !part.trim().is_empty() {
+            parts.push((quoted.is_some(), part));
+        }
+        rest = after.strip_prefix(is_quote).unwrap_or(after).trim_start();
+    }
+    parts
+}
+
+/// Reads a time as people type it, in milliseconds of UNIX time: `2h` (ago), `14:30` (the last
+/// one), `2026-12-01`, `2026-12-01T14:30` (both in `zone`) or RFC 3339.
+pub fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
+    if let Some(ago) = units::duration_with_unit(text) {
+        return Some(now_ms.saturating_sub(u64::try_from(ago.as_millis()).ok()?));
+    }
+    let at = if let Ok(at) = text.parse::<Timestamp>() {
+        at
+    } else if let Ok(local) = text.parse::<DateTime>() {
+        local.to_zoned(zone.clone()).ok()?.timestamp()
+    } else {
+        let time = text.parse::<Time>().ok().filter(|_| text.contains(':'))?;
+        let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
+        let today = now.to_zoned(zone.clone()).date().to_datetime(time);
+        let at = today.to_zoned(zone.clone()).ok()?.timestamp();
+        let is_past = at <= now;
+        if is_past { at } else { today.yesterday().ok()?.to_zoned(zone.clone()).ok()?.timestamp() }
+    };
+    u64::try_from(at.as_millisecond()).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rand::Rng;
+    use rand::rngs::StdRng;
+    use rand::seq::SliceRandom;
+    use rustchat_chat::scripts::seeds;
+
+    /// 2026-12-24 12:00 in UTC.
+    const NOW_MS: u64 = 1_798_113_600_000;
+    const HOUR_MS: u64 = 3_600_000;
+
+    /// Two hours east of UTC.
+    fn east() -> TimeZone {
+        TimeZone::fixed(jiff::tz::offset(2))
+    }
+
+    fn parse(text: &str) -> Result<SearchQuery, QueryError> {
+        SearchQuery::parse(text, NOW_MS, &east())
+    }
+
+    #[test]
+    fn times_are_read_as_people_write_them() {
+        let midnight = NOW_MS - 14 * HOUR_MS;
+        for (text, expected) in [
+            ("2h", Some(NOW_MS - 2 * HOUR_MS)),
+            ("1h30m", Some(NOW_MS - HOUR_MS * 3 / 2)),
+            ("0s", Some(NOW_MS)),
+            ("9999w", Some(0)),
+            ("2026-12-24", Some(midnight)),
+            ("2026-12-24T01:30", Some(midnight + HOUR_MS * 3 / 2)),
+            ("2026-12-24 01:30:00", Some(midnight + HOUR_MS * 3 / 2)),
+            ("2026-12-24T12:00:00Z", Some(NOW_MS)),
+            ("2026-12-24T12:00:00.250+00:00", Some(NOW_MS + 250)),
+            ("13:00", Some(NOW_MS - HOUR_MS)),
+            ("15:00", Some(NOW_MS - 23 * HOUR_MS)),
+            ("1y", Some(NOW_MS - 365 * 24 * HOUR_MS)),
+            ("h", None),
+            ("2", None),
+            ("2x", None),
+            ("yesterday", None),
+            ("2026-13-01", None),
+            ("", None),
+            ("99999999999999999999h", None),
+        ] {
+            assert_eq!(point_in_time(text, NOW_MS, &east()), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn errors_say_what_to_type() {
+        for (text, said) in [
+            ("  ", "type what to look for, such as: disk full from:bob in:#ops after:2h"),
+            ("\"\"", "type what to look for, such as: disk full from:bob in:#ops after:2h"),
+            ("disk from: bob", "from: wants a name such as bob"),
+            ("in:@", "in: wants a room such as #ops, or a name such as bob"),
+            ("before:soon", "before: wants a date such as 2026-12-01, or 2h"),
+            ("After:", "after: wants a date such as 2026-12-01, or 2h"),
+            ("from:bob disk from:alice", "from: can be given only once"),
+            ("after:1h before:2h", "after: must be earlier than before:"),
+            ("\u{301}", "no text can contain \u{301}"),
+            ("word ".repeat(17).as_str(), "the search has too many words, or too long ones"),
+        ] {
+            assert_eq!(parse(text).unwrap_err().to_string(), said, "{text}");
+        }
+    }
+
+    #[test]
+    fn terms_other_than_filters_are_search_words() {
+        for (text, words) in [
+            ("http://x error:5", &["http://x", "error:5"][..]),
+            (
+                "\"from:bob\" 5\" “two  words” \"open end",
+                &["from:bob", "5\"", "two  words", "open end"],
+            ),
+            ("磁盘\u{3000}已满", &["磁盘", "已满"]),
+        ] {
+            assert_eq!(parse(text).unwrap().words, words, "{text}");
+        }
+        let typed = parse("FROM：@Bob@east in:#ops").unwrap();
+        assert_eq!((typed.author.as_str(), typed.place.as_str()), ("Bob@east", "#ops"));
+    }
+
+    fn word(rng: &mut StdRng) -> String {
+        const LETTERS: [char; 10] = ['a', 'B', 'é', 'ß', 'ж', '日', 'ש', ' ', ':', '#'];
+        let letters = (0..rng.random_range(0..6)).map(|_| LETTERS[rng.random_range(0..10)]);
+        // The leading letter keeps the word from being empty.
+        std::iter::once('x').chain(letters).collect()
+    }
+
+    #[test]
+    fn every_query_is_read_as_it_was_written() {
+        seeds(2_000, |rng| {
+            let mut wanted = SearchQuery::default();
+            let mut conditions = Vec::new();
+            if rng.random() {
+                wanted.author = "bob".to_owned();
+                conditions.push("from:bob".to_owned());
+            }
+            if rng.random() {
+                wanted.place = "#ops".to_owned();
+                conditions.push("in:#ops".to_owned());
+            }
+            if rng.random() {
+                let hours = rng.random_range(20..40);
+                wanted.after_ms = NOW_MS - hours * HOUR_MS;
+                conditions.push(format!("after:{hours}h"));
+            }
+            if rng.random() {
+                wanted.before_ms = NOW_MS - 14 * HOUR_MS;
+                conditions.push("before:2026-12-24".to_owned());
+            }
+            let count = rng.random_range(usize::from(conditions.is_empty())..5);
+            wanted.words = (0..count).map(|_| word(rng)).collect();
+            let words = wanted.words.iter().map(|word| match word.contains([' ', ':']) {
+                true => format!("\"{word}\""),
+                false => word.clone(),
+            });
+            // Conditions may appear anywhere; the words keep their order.
+            let mut order = vec![true; count];
+            order.extend(vec![false; conditions.len()]);
+            order.shuffle(rng);
+            let mut words = words.collect::<Vec<_>>();
+            let mut conditions = conditions;
+            words.reverse();
+            let typed = order.iter().map(|is_word| {
+                let next = if *is_word { words.pop() } else { conditions.pop() };
+                next.unwrap_or_default()
+            });
+            let typed = typed.collect::<Vec<_>>().join("  ");
+            assert_eq!(parse(&typed), Ok(wanted), "{typed}");
+        });
+    }
+}

@@ -1,0 +1,216 @@
+//! Selects the next server after a lost connection, without I/O. The client first tries other
+//! servers that it knows: if many clients lose a server at once, a search by each of them would
+//! keep the servers too busy to accept logins. After a while it alternates between known servers
+//! and searches. A client that was never connected alternates from the start, because the leader
+//! that others report may be unreachable for it.
+
+use rustchat_wire::message::ServerAddress;
+
+/// For this long after the loss the client only tries known servers, in milliseconds; later every
+/// other time.
+const NO_SEARCH_MS: u64 = 2500;
+/// If servers are full, the client does not search for up to this long, in milliseconds: the
+/// servers are busy enough, and the answer is known.
+const CROWDED_MS: u64 = 20_000;
+/// Number of attempts that avoid the leader, which is busy enough.
+const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
+
+/// What is known about the servers.
+#[derive(Debug, Default)]
+pub(super) struct ServerSelector {
+    servers: Vec<ServerAddress>,
+    leader: Option<u32>,
+    /// Node ID of the server that serves the client or did so last; before that, of the first one
+    /// found.
+    node_id: u32,
+    /// Until this time the client only tries known servers, in milliseconds. `None` while connected
+    /// and before the first search.
+    alone: Option<u64>,
+    /// Time of the last loss, or of the first search result, in milliseconds.
+    since: u64,
+    /// A server was full since then.
+    crowded: bool,
+    tries: u32,
+    /// The next attempt is a search.
+    ask: bool,
+    /// The server tried now comes from a search.
+    asked: bool,
+    /// The client was connected since the last loss.
+    served: bool,
+}
+
+impl ServerSelector {
+    /// Replaces the list of servers.
+    pub(super) fn set_servers(&mut self, servers: &[ServerAddress]) {
+        servers.clone_into(&mut self.servers);
+    }
+
+    /// Sets the leader's node ID, as reported by a server.
+    pub(super) const fn led_by(&mut self, leader: Option<u32>) {
+        self.leader = leader;
+    }
+
+    /// Records that messages flow from this server.
+    pub(super) const fn served_by(&mut self, node_id: u32) {
+        (self.node_id, self.alone, self.served, self.ask) = (node_id, None, true, false);
+    }
+
+    /// Records the result of a search. The leader is tried now.
+    pub(super) fn found(&mut self, now: u64, leader: u32, servers: &[ServerAddress]) {
+        if !servers.is_empty() {
+            self.set_servers(servers);
+        }
+        self.led_by(Some(leader));
+        self.asked = true;
+        if self.alone.is_none() {
+            (self.node_id, self.alone, self.since) = (leader, Some(now), now);
+        }
+    }
+
+    /// Records that the connection was lost, or that another attempt failed.
+    pub(super) const fn lost(&mut self, now: u64) {
+        if self.served {
+            (self.alone, self.tries, self.served) = (Some(now + NO_SEARCH_MS), 0, false);
+            (self.since, self.crowded) = (now, false);
+        }
+    }
+
+    /// Records that a server is full. The client does not search for a while.
+    pub(super) fn crowded(&mut self, now: u64) {
+        self.crowded = true;
+        let longest = self.since.saturating_add(CROWDED_MS);
+        if let Some(alone) = self.alone.as_mut().filter(|_| now < longest) {
+            *alone = (now + NO_SEARCH_MS).clamp(*alone, longest.max(*alone));
+            self.ask = false;
+        }
+    }
+
+    /// Records that a server was reachable but of no use. The next attempt is a search, unless a
+    /// search led to this server.
+    pub(super) const fn failed(&mut self) {
+        self.ask = !self.asked;
+    }
+
+    /// Returns the server to try now; `None` means search. `random` is any number.
+    pub(super) fn choose(&mut self, now: u64, random: u32) -> Option<&ServerAddress> {
+        let alone = self.alone?;
+        let then = now >= alone && !self.ask;
+        if std::mem::replace(&mut self.ask, then) {
+            return None;
+        }
+        self.asked = false;
+        self.tries = self.tries.saturating_add(1);
+        let node_id = self.node_id;
+        let avoided = self.leader.filter(|_| self.tries <= ATTEMPTS_WITHOUT_LEADER);
+        // If other servers are full, the lost one may be back and have free capacity.
+        let back = self.crowded && now >= self.since.saturating_add(NO_SEARCH_MS);
+        let gone = (!back).then_some(node_id);
+        let others = || self.servers.iter().filter(move |server| Some(server.seat) != gone);
+        let mut able: Vec<_> = others().filter(|server| Some(server.seat) != avoided).collect();
+        if able.is_empty() {
+            able = others().collect();
+        }
+        let at = usize::try_from(random).ok()?.checked_rem(able.len())?;
+        able.get(at).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    fn next(servers: u32, leader: Option<u32>) -> ServerSelector {
+        let all: Vec<_> = (1..=servers)
+            .map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() })
+            .collect();
+        let mut next = ServerSelector::default();
+        next.set_servers(&all);
+        next.led_by(leader);
+        next.served_by(2);
+        next
+    }
+
+    fn chosen_nodes(next: &mut ServerSelector, now: u64) -> BTreeSet<u32> {
+        let tries = next.tries;
+        let node_id = |random| {
+            (next.tries, next.ask) = (tries, false);
+            next.choose(now, random).map(|server| server.seat)
+        };
+        (0..50).filter_map(node_id).collect()
+    }
+
+    #[test]
+    fn selection_avoids_the_lost_server_and_at_first_the_leader() {
+        let mut next = next(4, Some(1));
+        assert_eq!(next.choose(5, 0), None, "it has a server");
+        next.lost(1000);
+        assert_eq!(chosen_nodes(&mut next, 1000), BTreeSet::from([3, 4]));
+        next.lost(1100);
+        assert_eq!(chosen_nodes(&mut next, 1100), BTreeSet::from([3, 4]));
+        assert_eq!(chosen_nodes(&mut next, 1100 + 100), BTreeSet::from([1, 3, 4]));
+        let late = 1000 + NO_SEARCH_MS;
+        let turns: Vec<_> = (0..4).map(|_| next.choose(late, 0).is_some()).collect();
+        assert_eq!(turns, [true, false, true, false], "the first loss counts");
+    }
+
+    #[test]
+    fn a_new_client_alternates_between_followers_and_discovery() {
+        let mut fresh = ServerSelector::default();
+        assert_eq!(fresh.choose(5, 0), None, "it knows nobody");
+        let all = next(3, None).servers;
+        fresh.found(10, 2, &all);
+        // The leader does not even accept the connection.
+        fresh.failed();
+        let turns: Vec<_> = (0..4).map(|n| fresh.choose(20, n).map(|server| server.seat)).collect();
+        assert_eq!(turns, [Some(1), None, Some(1), None]);
+        fresh.found(30, 2, &[]);
+        assert_eq!(fresh.choose(40, 1).map(|server| server.seat), Some(3));
+        fresh.failed();
+        assert_eq!(fresh.choose(50, 1), None, "where it went on its own, it asks");
+        fresh.served_by(3);
+        assert_eq!(fresh.choose(60, 0), None, "it has a server");
+    }
+
+    #[test]
+    fn busy_servers_do_not_trigger_discovery() {
+        let mut full = next(3, Some(1));
+        full.lost(1000);
+        full.crowded(1000);
+        assert_eq!(chosen_nodes(&mut full, 2000), BTreeSet::from([3]));
+        full.crowded(2000);
+        full.tries = ATTEMPTS_WITHOUT_LEADER;
+        assert_eq!(
+            chosen_nodes(&mut full, 1000 + NO_SEARCH_MS),
+            BTreeSet::from([1, 2, 3]),
+            "2 may be back"
+        );
+        let mut now = 2000;
+        while now < 1000 + CROWDED_MS {
+            assert!(full.choose(now, 0).is_some(), "at {now}");
+            full.crowded(now);
+            now += 2000;
+        }
+        let later = now + NO_SEARCH_MS;
+        full.crowded(later);
+        let turns: Vec<_> = (0..4).map(|_| full.choose(later, 0).is_some()).collect();
+        assert_eq!(turns, [true, false, true, false], "it may be somebody else's port by now");
+    }
+
+    #[test]
+    fn a_lone_leader_is_used_and_discovery_is_the_last_resort() {
+        let mut two = next(2, Some(1));
+        two.lost(0);
+        assert_eq!(chosen_nodes(&mut two, 0), BTreeSet::from([1]));
+        two.failed();
+        assert_eq!(two.choose(0, 0), None);
+        assert_eq!(two.choose(0, 0).map(|server| server.seat), Some(1));
+        let mut all = next(3, None);
+        all.lost(0);
+        assert_eq!(chosen_nodes(&mut all, 0), BTreeSet::from([1, 3]));
+        let mut none = ServerSelector::default();
+        none.served_by(1);
+        none.lost(0);
+        assert_eq!(none.choose(0, 7), None);
+    }
+}

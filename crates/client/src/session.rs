@@ -1,0 +1,508 @@
+//! Client side of the protocol without I/O: messages and the current time go in, [`Output`]s come
+//! out. A session outlives its connections: across reconnects, the user's messages keep their order
+//! and conversations have no gaps.
+
+mod output;
+
+pub use output::{Known, Output, UnplacedMessages};
+
+use super::inbox::{Inbox, StartPositions};
+use super::keepalive::{Keepalive, KeepaliveAction};
+use super::key::DeviceKey;
+use super::log_places::LogPlaces;
+use super::marks::Marks;
+use super::presence::PresenceTracker;
+use super::requests::{Question, Requests};
+use super::sends::PendingSends;
+use super::{Account, ClientError, ClientEvent, Outgoing, Via};
+use bytes::Bytes;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Position, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_wire::message::{
+    CERTIFIES, Challenge, ClientMsg, ClusterState, Cursor, HAS_EDITS, OutcomeRun, ServerAddress,
+    ServerMsg,
+};
+use std::collections::{BTreeMap, VecDeque};
+
+/// Identity and credentials of a client.
+#[derive(Clone)]
+pub struct Identity {
+    /// Name, password, and whether to register.
+    pub account: Account,
+    pub device: DeviceId,
+    /// The device's token, if it has one.
+    pub token: Option<Bytes>,
+    /// The device's key pair, if it has one.
+    pub key: Option<DeviceKey>,
+    /// The cluster that the device belongs to.
+    pub cluster: Option<ClusterId>,
+    /// Cluster generation in which the device was last used; `None` means the first.
+    pub generation: Option<u64>,
+    /// Every message up to this send number has its outcome.
+    pub done: u64,
+    /// Sequence numbers up to which earlier processes have handled messages.
+    pub had: BTreeMap<ConversationId, u64>,
+}
+
+/// Progress of a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    Down,
+    /// The hello is not answered yet.
+    Hello,
+    /// The token, login or registration is not answered yet.
+    Login,
+    /// The server is sending the list of conversations.
+    Resuming,
+    Live,
+}
+
+/// State machine for the client side of the protocol.
+pub struct Session {
+    pub(super) identity: Identity,
+    pub(super) phase: Phase,
+    /// Time by which the connection must be live.
+    pub(super) deadline: u64,
+    /// `host:port`.
+    pub(super) server: String,
+    pub(super) node_id: u32,
+    pub(super) cluster: ClusterId,
+    pub(super) cluster_name: String,
+    pub(super) generation: u64,
+    /// Challenge of the server, to be signed with the device key.
+    pub(super) challenge: Challenge,
+    /// Feature bits of the server.
+    pub(super) features: u64,
+    /// The other cluster that relays the connection, if the user is a guest.
+    pub(super) via: Option<Via>,
+    /// Set if the cluster is no longer the one that the device knew: true after a restore from a
+    /// backup, false after a recovery. Cleared once messages flow.
+    pub(super) began: Option<bool>,
+    /// The cluster to remember once messages flow.
+    pub(super) news: Option<Known>,
+    pub(super) user: UserId,
+    /// Highest log index seen in this `cluster` and `generation`.
+    pub(super) index: u64,
+    pub(super) log_places: LogPlaces,
+    pub(super) redirects: u32,
+    /// Registration was refused because the name is taken.
+    pub(super) name_was_taken: bool,
+    /// Send the password without normalizing it: an older server may have hashed it that way.
+    pub(super) password_as_given: bool,
+    /// Set once live. The cluster cannot change after that.
+    pub(super) was_live: bool,
+    pub(super) sends: PendingSends,
+    /// Outcomes of messages for rooms of other clusters, received before `Ready`.
+    pub(super) unplaced: Vec<OutcomeRun>,
+    /// Messages are waiting that have no send number yet.
+    holds: bool,
+    /// The server knows a leader.
+    led: bool,
+    pub(super) inbox: Inbox,
+    pub(super) marks: Marks,
+    pub(super) requests: Requests,
+    pub(super) presence: PresenceTracker,
+    /// Warnings from the server that the driver has not taken yet.
+    pub(super) warnings: Vec<String>,
+    keepalive: Keepalive,
+    pings: u64,
+    pub(super) out: VecDeque<Output>,
+}
+
+impl Session {
+    /// Creates a session without a connection.
+    #[must_use]
+    pub fn new(identity: Identity) -> Self {
+        Self {
+            sends: PendingSends::new(identity.done),
+            unplaced: Vec::new(),
+            inbox: Inbox::new(identity.had.clone()),
+            identity,
+            phase: Phase::Down,
+            deadline: 0,
+            server: String::new(),
+            node_id: 0,
+            cluster: ClusterId::default(),
+            cluster_name: String::new(),
+            generation: 0,
+            challenge: Challenge::default(),
+            features: 0,
+            via: None,
+            began: None,
+            news: None,
+            user: UserId::default(),
+            index: 0,
+            log_places: LogPlaces::default(),
+            redirects: 0,
+            name_was_taken: false,
+            password_as_given: false,
+            was_live: false,
+            holds: false,
+            led: false,
+            marks: Marks::default(),
+            requests: Requests::default(),
+            presence: PresenceTracker::default(),
+            warnings: Vec::new(),
+            keepalive: Keepalive::new(0),
+            pings: 0,
+            out: VecDeque::new(),
+        }
+    }
+
+    /// Messages continue at these positions instead of at the user's read markers. Only valid at
+    /// the start.
+    #[must_use]
+    pub fn starting_at(mut self, places: Option<StartPositions>) -> Self {
+        if let Some(places) = places {
+            self.inbox = Inbox::resuming(places);
+        }
+        self
+    }
+
+    /// Notes the log indices of messages in `places`.
+    #[must_use]
+    pub(super) fn noting(mut self, places: LogPlaces) -> Self {
+        self.log_places = places;
+        self
+    }
+
+    /// Takes the next output.
+    pub fn pop(&mut self) -> Option<Output> {
+        self.out.pop_front()
+    }
+
+    /// True while messages flow.
+    #[must_use]
+    pub fn is_live(&self) -> bool {
+        self.phase == Phase::Live
+    }
+
+    /// True while the server can commit messages. Messages written at other times stay on this
+    /// device, where they can be withdrawn.
+    #[must_use]
+    pub fn takes_messages(&self) -> bool {
+        self.is_live() && self.led
+    }
+
+    /// True if the server has said that the cluster accepts edits, deletions and reactions.
+    #[must_use]
+    pub const fn has_edits(&self) -> bool {
+        self.features & HAS_EDITS != 0
+    }
+
+    /// Sets whether messages are waiting that have no send number yet.
+    pub const fn hold(&mut self, holds: bool) {
+        self.holds = holds;
+    }
+
+    /// True if messages have flowed at any time.
+    #[must_use]
+    pub const fn has_been_live(&self) -> bool {
+        self.was_live
+    }
+
+    #[must_use]
+    pub fn user_name(&self) -> &str {
+        &self.identity.account.name
+    }
+
+    /// Address (`host:port`) of the server.
+    #[must_use]
+    pub fn server(&self) -> &str {
+        &self.server
+    }
+
+    /// True while there is a connection.
+    #[must_use]
+    pub fn is_up(&self) -> bool {
+        self.phase != Phase::Down
+    }
+
+    /// True until the server has answered the hello.
+    pub fn is_greeting(&self) -> bool {
+        self.phase == Phase::Hello
+    }
+
+    /// Ends the client with an error that a retry would not fix.
+    pub fn on_fatal_error(&mut self, error: ClientError) {
+        self.out.push_back(Output::Failed(error));
+    }
+
+    /// Bytes of messages held back because earlier ones are missing.
+    #[must_use]
+    pub const fn held_bytes(&self) -> usize {
+        self.inbox.held_bytes()
+    }
+
+    /// Sets the other cluster that relays the next connection; `None` for a direct one.
+    pub fn set_relay(&mut self, via: Option<Via>) {
+        self.via = via;
+    }
+
+    /// Requests a device certificate, if the server issues them.
+    pub fn certify(&mut self, now: u64) {
+        if self.features & CERTIFIES != 0 && self.identity.key.is_some() {
+            self.requests.certify();
+            self.pump(now);
+        }
+    }
+
+    /// Starts the protocol on a new connection to `server` (`host:port`). `placed` means that a
+    /// redirect led there.
+    pub fn on_connected(&mut self, now: u64, server: String, placed: bool) {
+        self.server = server;
+        self.redirects = if placed { self.redirects + 1 } else { 0 };
+        self.keepalive = Keepalive::new(now);
+        self.send_hello(now, placed);
+    }
+
+    /// Handles the loss of the connection.
+    pub fn on_lost(&mut self) {
+        self.phase = Phase::Down;
+        self.sends.lost();
+        self.inbox.lost();
+        self.requests.lost();
+        self.presence.lost();
+    }
+
+    /// Queues messages for sending, in order of their send numbers.
+    pub fn queue(&mut self, now: u64, messages: Vec<Outgoing>) {
+        for message in messages {
+            self.sends.queue(message.clone());
+            self.event(ClientEvent::Queued(message));
+        }
+        self.pump(now);
+    }
+
+    /// Asks the server a question. The answer comes as [`Output::Reply`].
+    pub fn ask(&mut self, now: u64, handle: u64, question: Question) {
+        self.requests.ask(handle, question);
+        self.pump(now);
+    }
+
+    /// Drops a question whose answer is no longer wanted.
+    pub fn forget(&mut self, handle: u64) {
+        self.out.extend(self.requests.forget(handle).map(Output::Send));
+    }
+
+    /// Advances the user's own delivery and read markers.
+    pub fn mark(&mut self, now: u64, id: ConversationId, delivered: u64, read: u64) {
+        self.marks.want(id, delivered, read);
+        self.pump(now);
+    }
+
+    #[must_use]
+    pub fn device(&self) -> DeviceId {
+        self.identity.device
+    }
+
+    /// True if this user wrote the run, so that no delivery marker is needed.
+    #[must_use]
+    pub fn is_own(&self, run: &Run) -> bool {
+        run.sender == self.user
+    }
+
+    /// Suspends the server timeout while the client is not reading from the socket.
+    pub fn on_reading_paused(&mut self, now: u64) {
+        self.keepalive.heard(now);
+    }
+
+    /// Sends pending markers at once, because the client ends.
+    pub fn on_end(&mut self) {
+        while self.phase == Phase::Live
+            && let Some(marks) = self.marks.last()
+        {
+            self.out.push_back(Output::Send(ClientMsg::Mark(marks)));
+        }
+    }
+
+    /// Handles everything that is due at the time `now`.
+    pub fn on_tick(&mut self, now: u64) {
+        match self.phase {
+            Phase::Down => {}
+            Phase::Live => {
+                self.sends.tick(now);
+                for missing in self.inbox.tick(now) {
+                    self.requests.fetch(missing);
+                }
+                self.presence.tick(now);
+                self.keep_alive(now);
+                self.pump(now);
+            }
+            _ if now >= self.deadline => self.close(None, "the server does not answer"),
+            _ => {}
+        }
+    }
+
+    /// Time at which [`Session::on_tick`] has something to do.
+    #[must_use]
+    pub fn wake(&self) -> Option<u64> {
+        match self.phase {
+            Phase::Down => None,
+            Phase::Live => {
+                let waits = [
+                    Some(self.keepalive.wake(self.outstanding())),
+                    self.sends.wake(),
+                    self.inbox.wake(),
+                    self.marks.wake(),
+                    self.requests.wake(),
+                    self.presence.wake(),
+                ];
+                waits.into_iter().flatten().min()
+            }
+            _ => Some(self.deadline),
+        }
+    }
+
+    fn outstanding(&self) -> bool {
+        self.sends.is_waiting() || self.requests.is_waiting()
+    }
+
+    fn keep_alive(&mut self, now: u64) {
+        match self.keepalive.poll(now, self.outstanding()) {
+            KeepaliveAction::Rest => {}
+            KeepaliveAction::Ping => {
+                self.pings += 1;
+                self.out.push_back(Output::Send(ClientMsg::Ping(self.pings)));
+            }
+            KeepaliveAction::Dead => self.close(None, "the server does not answer"),
+        }
+    }
+
+    fn pump(&mut self, now: u64) {
+        if self.phase != Phase::Live {
+            return;
+        }
+        for (handle, refusal) in self.requests.drop_unknown(self.features) {
+            self.out.push_back(Output::Reply(handle, Err(ClientError::Refused(refusal))));
+        }
+        let mut frames = self.sends.pump(now);
+        frames.extend(self.marks.flush(now).map(ClientMsg::Mark));
+        frames.extend(self.requests.pump(now));
+        self.out.extend(frames.into_iter().map(Output::Send));
+        self.send_presence();
+    }
+
+    /// Handles a message from the server.
+    pub fn on_msg(&mut self, now: u64, message: ServerMsg) {
+        self.keepalive.heard(now);
+        match (self.phase, message) {
+            (Phase::Down, _) | (_, ServerMsg::Pong(_)) => {}
+            (_, ServerMsg::GoAway { retry_after_ms, text }) => {
+                self.close(Some(u64::from(retry_after_ms)), text);
+            }
+            (_, ServerMsg::Cluster(state)) => self.on_cluster(state),
+            (_, ServerMsg::Features(features)) => self.features = features,
+            (Phase::Hello, message) => self.on_greeting(now, message),
+            (Phase::Login, message) => self.on_login_message(now, message),
+            // Ignored until the conversations are known, because they define where messages begin.
+            (Phase::Resuming, ServerMsg::Ack(ack)) => self.unplaced.extend(ack.outcomes),
+            (Phase::Resuming, ServerMsg::Push { .. }) => {}
+            (_, message) => {
+                self.on_live_message(now, message);
+                self.pump(now);
+            }
+        }
+    }
+
+    pub(super) fn on_redirect(&mut self, to: ServerAddress) {
+        if self.redirects >= limits::REDIRECTS {
+            return self.close(None, "too many redirects from server to server");
+        }
+        self.on_lost();
+        self.out.push_back(Output::Redirect(to));
+    }
+
+    /// Forgets all positions after a recovery (new generation) or a restore (new cluster): other
+    /// messages may now have the same sequence numbers.
+    pub(super) fn begin_again(&mut self, restored: bool, began_ms: u64) {
+        self.index = 0;
+        self.log_places.clear();
+        self.inbox = self.inbox.begin_again();
+        self.marks = Marks::default();
+        self.began = Some(restored);
+        self.out.push_back(Output::Began { restored, began_ms });
+    }
+
+    /// Requests everything that this device lacks.
+    pub(super) fn resume(&mut self) {
+        self.phase = Phase::Resuming;
+        self.unplaced.clear();
+        let have = self.inbox.have();
+        let cursor = if self.was_live || !have.is_empty() {
+            let positions = vec![Position { group: 0, index: self.index }];
+            Cursor { cluster: self.cluster, generation: self.generation, positions }
+        } else {
+            Cursor::default()
+        };
+        self.out.push_back(Output::Send(ClientMsg::Resume { cursor, have }));
+    }
+
+    /// Drops the connection and schedules a retry.
+    pub(super) fn close(&mut self, retry_ms: Option<u64>, why: impl Into<String>) {
+        self.on_lost();
+        self.out.push_back(Output::Close { retry_ms, why: why.into() });
+    }
+
+    pub(super) fn on_cluster(&mut self, state: ClusterState) {
+        self.led = state.leader.is_some() || state.voters == 0;
+        self.event(ClientEvent::Cluster(state));
+    }
+
+    pub(super) fn event(&mut self, event: ClientEvent) {
+        self.out.push_back(Output::Event(event));
+    }
+
+    /// True while messages have no outcome.
+    pub(super) fn has_unsent(&self) -> bool {
+        self.holds || self.sends.is_waiting()
+    }
+
+    /// Switches to a new device identity and forgets everything about the previous cluster. Only
+    /// valid before the session was live.
+    pub fn renewed(&mut self, device: DeviceId, key: Option<DeviceKey>) {
+        if self.inbox.was_shown() {
+            // The conversations shown before connecting belong to another cluster.
+            let backup = false;
+            let began_ms = 0;
+            let had = BTreeMap::new();
+            self.event(ClientEvent::Restored { backup, began_ms, had });
+        }
+        self.identity.device = device;
+        self.identity.key = key;
+        self.identity.token = None;
+        self.identity.cluster = None;
+        self.identity.generation = None;
+        (self.began, self.news) = (None, None);
+        self.sends = PendingSends::new(0);
+        self.inbox = Inbox::new(BTreeMap::new());
+        self.marks = Marks::default();
+    }
+
+    /// Like [`Session::renewed`], but keeps the messages without an outcome.
+    pub fn renewed_keeping(&mut self, device: DeviceId, key: Option<DeviceKey>) {
+        let sends = self.sends.renumbered(0);
+        self.renewed(device, key);
+        self.sends = sends;
+        self.event(ClientEvent::Renumbered(self.sends.pending()));
+    }
+}
+
+/// The names of version 0.1.0.
+impl Session {
+    #[deprecated(since = "0.2.0", note = "renamed to `on_fatal_error`")]
+    pub fn on_hopeless(&mut self, error: ClientError) {
+        self.on_fatal_error(error);
+    }
+
+    #[deprecated(since = "0.2.0", note = "renamed to `set_relay`")]
+    pub fn comes_by(&mut self, via: Option<Via>) {
+        self.set_relay(via);
+    }
+
+    #[deprecated(since = "0.2.0", note = "renamed to `on_reading_paused`")]
+    pub fn on_deaf(&mut self, now: u64) {
+        self.on_reading_paused(now);
+    }
+}

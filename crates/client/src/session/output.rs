@@ -1,0 +1,88 @@
+//! Outputs of the session.
+
+use crate::requests::Answer;
+use crate::{ClientError, ClientEvent};
+use bytes::Bytes;
+use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{ClientMsg, DeviceCertificate, OutcomeRun, ServerAddress};
+use std::collections::BTreeMap;
+
+/// What the driver must do, in order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Output {
+    /// Send this message to the server.
+    Send(ClientMsg),
+    /// Pass this event to the program.
+    Event(ClientEvent),
+    /// Every message up to this send number has its outcome.
+    Confirmed(u64),
+    /// The message with this send number was refused permanently.
+    Refused(u64, Refusal),
+    /// The cluster has accepted messages for a room of another one: the first send number, and how
+    /// many.
+    Accepted(u64, u64),
+    /// The final outcomes of accepted messages.
+    Unplaced(UnplacedMessages),
+    /// Logged in. The server knows the device's messages up to this send number.
+    Settle(u64),
+    /// Save the device's token, or delete it.
+    Token(Option<Bytes>),
+    /// Save the certificate that the cluster issued for the device.
+    Certificate(DeviceCertificate),
+    /// A server has named its cluster. Check the cluster's key before credentials are sent.
+    Met { cluster: ClusterId, name: String },
+    /// Remember this cluster and its servers.
+    Known(Known),
+    /// The server belongs to another cluster than the device: search again for the right one.
+    Renew,
+    /// The cluster was restored or recovered: see [`ClientEvent::Restored`].
+    Began {
+        /// True after a restore from a backup, false after a recovery from the data of one server.
+        restored: bool,
+        /// Time of the restore or recovery, in milliseconds of UNIX time.
+        began_ms: u64,
+    },
+    /// Delete the saved positions: they belong to an earlier generation of the cluster.
+    ForgetHad,
+    /// Messages begin after these sequence numbers on this device.
+    Begins(BTreeMap<ConversationId, u64>),
+    /// Become a new device and send the messages without an outcome again. Send numbers of the old
+    /// device may belong to messages that this cluster has lost but other clusters have.
+    RenewKeeping,
+    /// The answer to the question with this handle.
+    Reply(u64, Result<Answer, ClientError>),
+    /// Connect to this server instead.
+    Redirect(ServerAddress),
+    /// Drop the connection and find another one, not before `retry_ms`.
+    Close {
+        /// Milliseconds; `None` leaves it to the backoff.
+        retry_ms: Option<u64>,
+        /// The reason, as text for people.
+        why: String,
+    },
+    /// The server was full.
+    Crowded,
+    /// A retry would not help: end the client.
+    Failed(ClientError),
+}
+
+/// Messages for rooms of other clusters, as the server describes them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnplacedMessages {
+    /// Messages that the other cluster has not appended to their room yet, and refused ones.
+    pub outcomes: Vec<OutcomeRun>,
+    /// All messages that are not listed were appended.
+    pub is_complete: bool,
+}
+
+/// A cluster, as its servers describe it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Known {
+    pub cluster: ClusterId,
+    pub name: String,
+    /// Its current generation.
+    pub generation: u64,
+    /// Addresses of its servers.
+    pub servers: Vec<ServerAddress>,
+}

@@ -1,0 +1,143 @@
+//! What a client shares, and what it knows of others.
+
+use super::login::{TOKEN, identity, let_in, sent};
+use super::model::{CLUSTER, Cluster};
+use crate::session::Session;
+use crate::{Presence, PresenceSettings};
+use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::message::{Body, Run};
+use rustchat_wire::message::{
+    ACCOUNTS, ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg,
+    WARNINGS, Welcome,
+};
+
+const CHAT: ConversationId = ConversationId(1);
+const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
+const BOTH: PresenceSettings = PresenceSettings { visible: true, others: true };
+
+/// A session that became live at 4 ms. Returns the feature bits of its hello, and what it said
+/// about presence.
+fn live(server: u64, settings: PresenceSettings) -> (Session, u64, Vec<ClientMsg>) {
+    let mut session = Session::new(identity(Some(TOKEN), None, false));
+    session.set_presence(settings);
+    session.on_connected(0, "there:1".into(), false);
+    let first = sent(&mut session);
+    let [ClientMsg::Hello(hello)] = &first[..] else { panic!("{first:?}") };
+    let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
+    session.on_msg(1, ServerMsg::Welcome(Welcome { features: server, ..welcome }));
+    let_in(&mut session);
+    session.on_msg(4, ServerMsg::Ready(Ready::default()));
+    let said = about_presence(&mut session);
+    (session, hello.features, said)
+}
+
+fn about_presence(session: &mut Session) -> Vec<ClientMsg> {
+    let is_about =
+        |m: &ClientMsg| matches!(m, ClientMsg::SetPresence { .. } | ClientMsg::Writing(_));
+    sent(session).into_iter().filter(is_about).collect()
+}
+
+fn writing(user: UserId) -> ServerMsg {
+    ServerMsg::Presence(PresenceNews { writing: [(CHAT, user)].into(), ..PresenceNews::default() })
+}
+
+#[test]
+fn the_server_is_told_only_what_it_needs_to_know() {
+    for (server, visible, others, hello, says) in [
+        (HAS_PRESENCE, false, false, 0, false),
+        (HAS_PRESENCE, false, true, PRESENCE, false),
+        (HAS_PRESENCE, true, true, PRESENCE, true),
+        (HAS_PRESENCE, true, false, 0, true),
+        (0, true, true, PRESENCE, false),
+    ] {
+        let (mut session, features, said) = live(server, PresenceSettings { visible, others });
+        let expected = says.then_some(ClientMsg::SetPresence { visible, others });
+        assert_eq!(
+            (features, said),
+            (ROOMS | EDITS | ACCOUNTS | WARNINGS | hello, Vec::from_iter(expected))
+        );
+        session.set_presence(PresenceSettings { visible, others });
+        assert_eq!(about_presence(&mut session), [], "nothing has changed");
+    }
+}
+
+#[test]
+fn news_add_up_until_the_connection_is_lost() {
+    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    assert_eq!(session.take_presence(), None);
+    let news = |online| PresenceNews {
+        users: [(BOB, online)].into(),
+        rooms: [(CHAT, 30)].into(),
+        ..PresenceNews::default()
+    };
+    for online in [true, false] {
+        session.on_msg(5, ServerMsg::Presence(news(online)));
+        let online = online.then_some(BOB).into_iter().collect();
+        let expected =
+            Presence { known: true, online, rooms: [(CHAT, 30)].into(), ..Presence::default() };
+        assert_eq!(session.take_presence(), Some(expected));
+        assert_eq!(session.take_presence(), None, "no more news");
+    }
+    session.on_lost();
+    assert_eq!(session.take_presence(), Some(Presence::default()));
+    // An update that was in flight when the user turned presence off is ignored.
+    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    session.set_presence(PresenceSettings::default());
+    session.on_msg(5, ServerMsg::Presence(news(true)));
+    assert_eq!(session.take_presence(), None);
+}
+
+#[test]
+fn writing_ends_with_the_message_or_after_some_seconds() {
+    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let mut writes = |now, message| {
+        session.on_msg(now, message);
+        session.on_tick(now);
+        session.take_presence().map(|presence| presence.writing.contains(&(CHAT, BOB)))
+    };
+    assert_eq!(writes(1_000, writing(BOB)), Some(true));
+    assert_eq!(writes(4_000, writing(BOB)), Some(true), "still");
+    assert_eq!(writes(9_999, ServerMsg::Pong(1)), None);
+    assert_eq!(
+        writes(10_000, ServerMsg::Pong(1)),
+        Some(false),
+        "six seconds after the last report"
+    );
+    assert_eq!(writes(11_000, writing(BOB)), Some(true));
+    let run = Run {
+        conversation: CHAT,
+        first_seq: 1,
+        at_ms: 7,
+        sender: BOB,
+        sender_name: String::new(),
+        origin: CLUSTER,
+        device: DeviceId([9; 16]),
+        group: 0,
+        first_number: 1,
+        bodies: vec![Body::text("done")],
+    };
+    assert_eq!(writes(12_000, ServerMsg::Push { runs: vec![run], index: 1 }), Some(false));
+    assert_eq!(writes(13_000, writing(BOB)), Some(false), "this report is older than the message");
+    assert_eq!(writes(14_000, writing(BOB)), Some(true), "the next message");
+}
+
+#[test]
+fn keys_are_reported_every_few_seconds() {
+    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let other = ConversationId(2);
+    for (now, at, reports) in [
+        (10_000, CHAT, true),
+        (10_100, CHAT, false),
+        (12_999, CHAT, false),
+        (13_000, CHAT, true),
+        (13_100, other, true),
+    ] {
+        session.on_writing(now, at);
+        let expected = reports.then_some(ClientMsg::Writing(at));
+        assert_eq!(about_presence(&mut session), Vec::from_iter(expected), "{now}");
+    }
+    session.set_presence(PresenceSettings { visible: false, others: true });
+    drop(about_presence(&mut session));
+    session.on_writing(20_000, CHAT);
+    assert_eq!(about_presence(&mut session), [], "the user does not want to be seen");
+}

@@ -1,0 +1,86 @@
+//! Messages for rooms of other clusters: accepted first, and placed or refused there later.
+
+use super::login::{of_first_generation, outputs, ready, sent, waits, welcomed};
+use super::model::{ALICE, CLUSTER};
+use crate::session::{Output, Session, UnplacedMessages};
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::message::{Body, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{Ack, ClientMsg, OutcomeRun, ServerMsg};
+
+const ROOM: ConversationId = ConversationId(7);
+
+/// A session that has sent messages 1 and 2.
+fn writing() -> Session {
+    let mut session = of_first_generation(CLUSTER, 0);
+    welcomed(&mut session, 1, Vec::new());
+    ready(&mut session, 0);
+    (1..=2).for_each(|number| waits(&mut session, number));
+    drop(outputs(&mut session));
+    session
+}
+
+fn acknowledge(session: &mut Session, run: OutcomeRun) {
+    let outcomes = vec![run];
+    let ack = Ack { group: 0, upto: 2, outcomes, expected: None, index: 8 };
+    session.on_msg(6, ServerMsg::Ack(ack));
+}
+
+fn accepted() -> OutcomeRun {
+    let outcome = Outcome::Accepted { conversation: ROOM, at_ms: 4 };
+    OutcomeRun { first_number: 1, count: 2, outcome }
+}
+
+#[test]
+fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
+    let mut session = writing();
+    let run = Run {
+        conversation: ROOM,
+        first_seq: 1,
+        at_ms: 4,
+        sender: UserId { cluster: CLUSTER, number: 1 },
+        sender_name: "alice".into(),
+        origin: CLUSTER,
+        device: ALICE,
+        group: 0,
+        first_number: 2,
+        bodies: vec![Body::text("waits")],
+    };
+    session.on_msg(5, ServerMsg::Push { runs: vec![run], index: 9 });
+    acknowledge(&mut session, accepted());
+    assert_eq!(outputs(&mut session), [Output::Accepted(1, 2), Output::Confirmed(2)]);
+    session.on_tick(1_600);
+    let is_wanted = |message: &ClientMsg| match message {
+        ClientMsg::Fetch(fetch) => (fetch.conversation, fetch.from, fetch.to) == (ROOM, 1, 1),
+        _ => false,
+    };
+    let sent = sent(&mut session);
+    assert!(sent.iter().any(is_wanted), "{sent:?}");
+}
+
+#[test]
+fn a_refusal_after_the_acceptance_is_passed_on() {
+    let mut session = writing();
+    acknowledge(&mut session, accepted());
+    drop(outputs(&mut session));
+    let outcome = Outcome::Refused(Refusal::Banned);
+    let refused = OutcomeRun { first_number: 2, count: 1, outcome };
+    acknowledge(&mut session, refused);
+    let unplaced = UnplacedMessages { outcomes: vec![refused], is_complete: false };
+    assert_eq!(outputs(&mut session), [Output::Unplaced(unplaced)]);
+}
+
+#[test]
+fn a_message_that_waits_among_refused_ones_is_not_refused() {
+    let mut session = writing();
+    acknowledge(&mut session, accepted());
+    drop(outputs(&mut session));
+    let refused = OutcomeRun { outcome: Outcome::Refused(Refusal::Banned), ..accepted() };
+    let waits = OutcomeRun { first_number: 2, count: 1, ..accepted() };
+    let outcomes = vec![refused, waits];
+    let ack = Ack { group: 0, upto: 2, outcomes: outcomes.clone(), expected: None, index: 8 };
+    session.on_msg(7, ServerMsg::Ack(ack));
+    let unplaced = UnplacedMessages { outcomes, is_complete: false };
+    assert_eq!(outputs(&mut session), [Output::Unplaced(unplaced)]);
+}

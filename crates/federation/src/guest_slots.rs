@@ -1,0 +1,100 @@
+//! Limits how many guests are relayed between this cluster and another one, per cluster and per
+//! user.
+
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
+use rustchat_chat::link::LinkNumber;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+type SlotCounts = BTreeMap<LinkNumber, BTreeMap<UserId, usize>>;
+
+/// The slots for guests in one direction. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct GuestSlots {
+    taken: Arc<Mutex<SlotCounts>>,
+}
+
+/// A slot for a guest, released when dropped.
+#[derive(Debug)]
+pub struct GuestSlot {
+    guests: GuestSlots,
+    link: LinkNumber,
+    user: UserId,
+}
+
+impl GuestSlots {
+    fn lock(&self) -> MutexGuard<'_, SlotCounts> {
+        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes a slot for a device of this user; `None` if there is none.
+    #[must_use]
+    pub fn acquire(&self, link: LinkNumber, user: UserId) -> Option<GuestSlot> {
+        let mut taken = self.lock();
+        let users = taken.entry(link).or_default();
+        let own = users.get(&user).copied().unwrap_or_default();
+        let all: usize = users.values().sum();
+        if own >= limits::GUESTS_PER_USER || all >= limits::GUESTS_PER_LINK {
+            return None;
+        }
+        users.insert(user, own + 1);
+        drop(taken);
+        Some(GuestSlot { guests: self.clone(), link, user })
+    }
+
+    /// Number of guests of another cluster.
+    #[cfg(test)]
+    pub fn count(&self, link: LinkNumber) -> usize {
+        self.lock().get(&link).map_or(0, |users| users.values().sum())
+    }
+}
+
+impl Drop for GuestSlot {
+    fn drop(&mut self) {
+        let mut taken = self.guests.lock();
+        let Some(users) = taken.get_mut(&self.link) else { return };
+        match users.get_mut(&self.user) {
+            Some(own) if *own > 1 => *own -= 1,
+            _ => drop(users.remove(&self.user)),
+        }
+        if users.is_empty() {
+            taken.remove(&self.link);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::ids::ClusterId;
+
+    fn user(number: u64) -> UserId {
+        UserId { cluster: ClusterId([1; 16]), number }
+    }
+
+    #[test]
+    fn slots_are_limited_per_user_and_per_cluster() {
+        let guests = GuestSlots::default();
+        let mut nodes = Vec::new();
+        for _ in 0..limits::GUESTS_PER_USER {
+            nodes.push(guests.acquire(1, user(1)).expect("there is room for one user"));
+        }
+        assert!(guests.acquire(1, user(1)).is_none());
+        let mut next = 2;
+        while let Some(slot) = guests.acquire(1, user(next)) {
+            nodes.push(slot);
+            next += 1;
+        }
+        assert_eq!(
+            (nodes.len(), guests.count(1)),
+            (limits::GUESTS_PER_LINK, limits::GUESTS_PER_LINK)
+        );
+        assert!(guests.acquire(2, user(1)).is_some(), "another cluster has places of its own");
+        nodes.pop();
+        assert!(guests.acquire(1, user(9_999)).is_some());
+        nodes.clear();
+        assert_eq!(guests.count(1), 0);
+        assert!(guests.lock().is_empty(), "nobody is remembered who has gone");
+    }
+}

@@ -1,0 +1,75 @@
+//! The interface through which federation reads and changes this cluster.
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::{ClusterId, UserId};
+use rustchat_chat::link::{Link, LinkNumber};
+use rustchat_chat::name::UserName;
+use rustchat_net::tls::NodeKeys;
+use rustchat_wire::presence::LinkPresence;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Identity of this cluster and node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LocalIdentity {
+    pub cluster: ClusterId,
+    pub name: String,
+    pub generation: u64,
+    /// This node's ID.
+    pub node_id: u32,
+    /// The features that all nodes of this cluster support, see [`Link::features`].
+    pub features: u64,
+}
+
+/// This cluster's state, as far as this node has applied the log, and a way to propose commands.
+#[async_trait]
+pub trait LocalCluster: Send + Sync + 'static {
+    /// `None` until the cluster is founded.
+    fn identity(&self) -> Option<LocalIdentity>;
+
+    /// This node's keys. Without them there are no links.
+    fn keys(&self) -> Option<Arc<NodeKeys>>;
+
+    /// Another cluster, by its current ID.
+    fn link(&self, cluster: ClusterId) -> Option<Link>;
+
+    /// Those of the former IDs that another cluster reports which its row lacks and may get.
+    fn new_former_ids(&self, _cluster: ClusterId, _reported: &[ClusterId]) -> Vec<ClusterId> {
+        Vec::new()
+    }
+
+    /// The user of this cluster with this name.
+    fn user(&self, name: &UserName) -> Option<(UserId, UserName)>;
+
+    /// Whether this cluster registered the user.
+    fn is_user(&self, user: UserId) -> bool;
+
+    /// Encoded exports to another cluster, beginning with the value that contains `from`; `None` if
+    /// they cannot be read.
+    async fn exports(
+        &self,
+        link: LinkNumber,
+        from: u64,
+        max_bytes: usize,
+    ) -> Option<Vec<(u64, Bytes)>>;
+
+    /// Waits until this node has applied everything that a majority had at the time of the call;
+    /// false if that is not possible now.
+    async fn catch_up(&self) -> bool;
+
+    /// Proposes a command; false if it is not accepted now.
+    fn propose(&self, command: &Command) -> bool;
+
+    /// Signals each change of a link's row, including new exports.
+    fn changed(&self) -> watch::Receiver<u64>;
+
+    /// The presence of local users who have a conversation with a user of the other cluster.
+    fn presence(&self, _link: &Link) -> LinkPresence {
+        LinkPresence::default()
+    }
+
+    /// Handles the presence that the other cluster reports for its users.
+    fn on_presence(&self, _link: &Link, _presence: &LinkPresence) {}
+}

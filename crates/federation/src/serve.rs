@@ -1,0 +1,395 @@
+//! Answers another cluster: authenticates it, sends it exports, and resolves user names. At most
+//! one page is held in memory for it, and nothing that it supplied is ever signed.
+
+use super::link_statuses::LinkStatuses;
+use super::local_cluster::{LocalCluster, LocalIdentity};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
+use rustchat_chat::link::{ChainHash, Export, Link, chain_hash};
+use rustchat_chat::name::UserName;
+use rustchat_net::connection::{ConnError, Reader, Writer};
+use rustchat_net::tls::Hint;
+use rustchat_wire::link::{
+    self, Exports, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, Pull, decode_ask,
+    encode_answer,
+};
+use rustchat_wire::message::Challenge;
+use rustchat_wire::stored;
+use std::io;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::time::{sleep, timeout};
+
+/// Another cluster that got `Busy` retries after this time, in milliseconds.
+const BUSY_MS: u32 = 500;
+
+/// Deadline for applied exports to be in the store. After it the other cluster retries.
+const STORE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The longest wait before the store is checked again.
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// How a session with another cluster ends.
+#[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "there is one, at the end of a conversation")]
+pub enum SessionEnd {
+    /// The connection is closed.
+    Over,
+    /// From now on the connection belongs to a device of a user of this cluster.
+    Relay {
+        /// The device's user, as claimed by the other cluster.
+        user: UserId,
+        /// The other cluster, which relays the connection.
+        by: Link,
+    },
+}
+
+/// Reads and checks the other cluster's hello. Also returns its [`Link::features`].
+async fn hello(
+    local: &dyn LocalCluster,
+    reader: &mut Reader,
+    challenge: &Challenge,
+) -> Result<Result<(Link, u64), LinkAnswer>, ConnError> {
+    let Some(payload) = reader.next().await? else {
+        return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+    };
+    let LinkAsk::Hello(hello) = decode_ask(payload)? else {
+        return Ok(Err(refused(LinkReason::Malformed, "the first message must be a hello")));
+    };
+    Ok(authenticate(local, &hello, challenge))
+}
+
+/// The cluster that sent the hello, if this cluster's administrator trusts it, and its features.
+fn authenticate(
+    local: &dyn LocalCluster,
+    hello: &LinkHello,
+    challenge: &Challenge,
+) -> Result<(Link, u64), LinkAnswer> {
+    if hello.versions.0 > link::VERSION || hello.versions.1 < link::VERSION {
+        let text = format!("this cluster supports version {} of the link protocol", link::VERSION);
+        return Err(refused(LinkReason::Version, text));
+    }
+    let Some(LocalIdentity { cluster, .. }) = local.identity() else {
+        return Err(busy("this cluster is not founded yet"));
+    };
+    let text = link::signed(cluster, challenge, hello.cluster);
+    let key = Hint::verify(&text, hello.node_id, &hello.signature, SystemTime::now());
+    let known = local.link(hello.cluster).filter(|link| key == Some(link.key.into()));
+    let known = known.filter(Link::is_trusted).ok_or_else(|| {
+        let text = "this cluster does not trust yours: its administrator can change that";
+        refused(LinkReason::NotTrusted, text)
+    });
+    known.map(|link| (link, hello.features))
+}
+
+/// Serves another cluster until it disconnects. `challenge` is what it had to sign.
+/// `on_authenticated` is called once it is authenticated.
+///
+/// # Errors
+/// The connection is lost, or a message cannot be read.
+pub async fn run(
+    local: &dyn LocalCluster,
+    statuses: &LinkStatuses,
+    (reader, writer): (&mut Reader, &mut Writer),
+    challenge: &Challenge,
+    on_authenticated: impl FnOnce(),
+) -> Result<SessionEnd, ConnError> {
+    let link = timeout(limits::LOGIN_TIME, hello(local, reader, challenge)).await;
+    let (link, features) = match link.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? {
+        Ok(accepted) => accepted,
+        Err(answer) => {
+            send(writer, &answer).await?;
+            return Ok(SessionEnd::Over);
+        }
+    };
+    on_authenticated();
+    let own_features = || local.identity().map_or(0, |own| own.features);
+    let announced = own_features();
+    send(writer, &LinkAnswer::Hello { version: link::VERSION, features: announced }).await?;
+    loop {
+        let silent = limits::LINK_WAIT * 4;
+        let next = timeout(silent, reader.next()).await;
+        let Some(payload) = next.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? else {
+            return Ok(SessionEnd::Over);
+        };
+        // Trust may have been withdrawn meanwhile.
+        let Some(link) = local.link(link.cluster).filter(Link::is_trusted) else {
+            let text = "this cluster no longer trusts yours";
+            send(writer, &refused(LinkReason::NotTrusted, text)).await?;
+            return Ok(SessionEnd::Over);
+        };
+        let answer = match decode_ask(payload) {
+            // The other cluster reconnects, and learns this one's new features.
+            Ok(LinkAsk::Pull(_)) if announced != own_features() => return Ok(SessionEnd::Over),
+            Ok(LinkAsk::Pull(pull)) => {
+                record_features(local, &link, features);
+                statuses.note(link.number, |now| now.taken = Some((pull.position, Instant::now())));
+                let answer = exports(local, link, &pull).await;
+                only_known(answer, features)
+            }
+            Ok(LinkAsk::Resolve(name)) => resolve(local, &name).await,
+            Ok(LinkAsk::Presence) => LinkAnswer::Presence(local.presence(&link)),
+            Ok(LinkAsk::Relay(user)) => {
+                let find = || local.is_user(user).then_some(());
+                match find_user(find, local.catch_up(), "no user has this ID").await {
+                    Ok(()) => {
+                        send(writer, &LinkAnswer::Relayed).await?;
+                        return Ok(SessionEnd::Relay { user, by: link });
+                    }
+                    Err(refusal) => refusal,
+                }
+            }
+            Ok(LinkAsk::Hello(_)) => {
+                refused(LinkReason::Malformed, "only the first message may be a hello")
+            }
+            Err(_) => refused(LinkReason::Unknown, "this cluster does not know this request"),
+        };
+        let bytes = send(writer, &answer).await?;
+        // Limits the rate, so that a cluster that pulls a lot does not slow down local users.
+        sleep(Duration::from_secs_f64(bytes as f64 / limits::LINK_BYTES_PER_SECOND)).await;
+    }
+}
+
+/// Records the features that the other cluster reports. Bits are never cleared, because a server
+/// that has just started may not know its cluster's features yet. Repeated with the next pull if
+/// the proposal is lost.
+pub(super) fn record_features(local: &dyn LocalCluster, link: &Link, features: u64) {
+    // If this cluster has any feature, all its servers support `SetLinkFeatures`.
+    let has_features = local.identity().is_some_and(|own| own.features != 0);
+    if has_features && features & !link.features != 0 {
+        let cluster = link.cluster;
+        let features = link.features | features;
+        local.propose(&Command::SetLinkFeatures { cluster, features });
+    }
+}
+
+async fn send(writer: &mut Writer, answer: &LinkAnswer) -> Result<usize, ConnError> {
+    let payload = encode_answer(answer);
+    let bytes = payload.len();
+    writer.push_shared(payload);
+    let flushed = timeout(limits::LINK_WAIT * 4, writer.flush_all()).await;
+    flushed.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
+    Ok(bytes)
+}
+
+async fn resolve(local: &dyn LocalCluster, name: &str) -> LinkAnswer {
+    let find = || UserName::exact(name).ok().and_then(|name| local.user(&name));
+    match find_user(find, local.catch_up(), "no user has this name").await {
+        Ok((user, name)) => LinkAnswer::Resolved { user, name: name.to_string() },
+        Err(refusal) => refusal,
+    }
+}
+
+/// Unknown users are looked up again after a quorum read: this replica may be behind.
+async fn find_user<T>(
+    find: impl Fn() -> Option<T>,
+    catch_up: impl Future<Output = bool>,
+    unknown: &str,
+) -> Result<T, LinkAnswer> {
+    if let Some(found) = find() {
+        return Ok(found);
+    }
+    // Answers before the other cluster stops waiting.
+    if !timeout(limits::LINK_ANSWER / 2, catch_up).await.unwrap_or(false) {
+        return Err(busy("this cluster has no majority"));
+    }
+    find().ok_or_else(|| refused(LinkReason::NoSuchUser, unknown))
+}
+
+/// The exports after a position. Waits for them if there are none yet.
+async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkAnswer {
+    let Some(LocalIdentity { generation, .. }) = local.identity() else {
+        return busy("this cluster is not founded yet");
+    };
+    if pull.generation != generation {
+        return LinkAnswer::Refused(LinkRefused {
+            reason: if pull.generation < generation {
+                LinkReason::Generation
+            } else {
+                LinkReason::RolledBack
+            },
+            text: format!("this cluster is in generation {generation}"),
+            retry_ms: 0,
+            generation,
+        });
+    }
+    let mut changed = local.changed();
+    if pull.position > link.exported.position {
+        // This replica may be behind.
+        if !local.catch_up().await {
+            return busy("this cluster has no majority");
+        }
+        link = local.link(link.cluster).unwrap_or(link);
+        if pull.position > link.exported.position {
+            let text = format!("this cluster has only {} exports", link.exported.position);
+            return refused(LinkReason::RolledBack, text);
+        }
+    }
+    let wait = Duration::from_millis(u64::from(pull.wait_ms)).min(limits::LINK_WAIT_MAX);
+    let come = async {
+        while link.exported.position == pull.position {
+            if changed.changed().await.is_err() {
+                return;
+            }
+            link = local.link(link.cluster).unwrap_or_else(|| link.clone());
+        }
+    };
+    drop(timeout(wait, come).await);
+    let head = Exports {
+        generation,
+        first: pull.position + 1,
+        before: pull.hash,
+        items: Vec::new(),
+        last: link.exported.position,
+    };
+    if link.exported.position == pull.position {
+        let same = pull.hash == link.exported.hash;
+        return if same { LinkAnswer::Exports(head) } else { other_history() };
+    }
+    let begin = Instant::now();
+    loop {
+        if let Some(answer) = page(local, &link, pull, &head).await {
+            return answer;
+        }
+        if begin.elapsed() > STORE_TIMEOUT {
+            return busy("the exports are not stored yet");
+        }
+        drop(timeout(MAX_POLL_INTERVAL, changed.changed()).await);
+    }
+}
+
+/// Cuts the exports off at the first one that a cluster with these features does not support. Such
+/// exports exist only if it supported them before: it was restored with an older version.
+fn only_known(answer: LinkAnswer, features: u64) -> LinkAnswer {
+    let LinkAnswer::Exports(mut exports) = answer else { return answer };
+    let is_known = |item: &&Export| item.needs() & !features == 0;
+    let known = exports.items.iter().take_while(is_known).count();
+    if known == 0 && !exports.items.is_empty() {
+        return busy("upgrade your cluster: it does not support the exports that are waiting");
+    }
+    exports.items.truncate(known);
+    LinkAnswer::Exports(exports)
+}
+
+/// `None` if the applied exports are not in the store yet, which takes only a moment.
+async fn page(
+    local: &dyn LocalCluster,
+    link: &Link,
+    pull: &Pull,
+    head: &Exports,
+) -> Option<LinkAnswer> {
+    let most = pull.max_bytes.min(limits::EXPORTS_BYTES) as usize;
+    let Some(values) = local.exports(link.number, head.first, most).await else {
+        return Some(busy("the store cannot be read now"));
+    };
+    Some(match collect(&values, pull.position, head.last) {
+        Some((_, items)) if items.is_empty() => return None,
+        Some((hash, items)) if hash == pull.hash => {
+            LinkAnswer::Exports(Exports { before: hash, items, ..head.clone() })
+        }
+        Some(_) => other_history(),
+        None => busy("the store cannot be read now"),
+    })
+}
+
+/// The hash up to `position`, and the exports after it up to `last`.
+fn collect(
+    values: &[(u64, bytes::Bytes)],
+    position: u64,
+    last: u64,
+) -> Option<(ChainHash, Vec<Export>)> {
+    let mut at = None;
+    let mut items = Vec::new();
+    for (first, value) in values {
+        let (before, decoded) = stored::decode_exports(value.clone()).ok()?;
+        let mut hash = before;
+        for (export, place) in decoded.into_iter().zip(*first..=last) {
+            if place == position + 1 {
+                at = Some(hash);
+            }
+            if place > position {
+                items.push(export);
+            } else {
+                hash = chain_hash(&hash, &export);
+            }
+        }
+    }
+    // An entry may have more exports than fit: what one cluster sends to a room is exported to all
+    // others that share it.
+    let mut bytes = 0;
+    let fits = |export: &&Export| {
+        bytes += stored::encode_export(export).len();
+        bytes <= limits::EXPORTS_BYTES as usize
+    };
+    let count = items.iter().take(limits::EXPORTS_PER_FRAME).take_while(fits).count();
+    items.truncate(count.max(1));
+    Some((at.unwrap_or_default(), items))
+}
+
+fn other_history() -> LinkAnswer {
+    refused(LinkReason::OtherHistory, "the hash at this position differs")
+}
+
+fn busy(text: &str) -> LinkAnswer {
+    LinkAnswer::Refused(LinkRefused {
+        reason: LinkReason::Busy,
+        text: text.to_owned(),
+        retry_ms: BUSY_MS,
+        generation: 0,
+    })
+}
+
+fn refused(reason: LinkReason, text: impl Into<String>) -> LinkAnswer {
+    let text = text.into();
+    LinkAnswer::Refused(LinkRefused { reason, text, retry_ms: 0, generation: 0 })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::scripts::seeds;
+    use rustchat_chat::write::Write;
+    use rustchat_wire::random;
+    use rustchat_wire::record::Table;
+    use std::cell::Cell;
+
+    #[tokio::test]
+    async fn a_user_is_unknown_only_if_a_majority_agrees() {
+        // Whether the user is there before and after the quorum read, and whether that succeeds.
+        let reason = async |before: bool, after: bool, has_majority: bool| {
+            let exists = Cell::new(before);
+            let catch_up = async {
+                exists.set(after);
+                has_majority
+            };
+            match find_user(|| exists.get().then_some(()), catch_up, "").await {
+                Ok(()) => None,
+                Err(LinkAnswer::Refused(refused)) => Some(refused.reason),
+                Err(other) => panic!("{other:?}"),
+            }
+        };
+        assert_eq!(reason(true, true, false).await, None);
+        assert_eq!(reason(false, true, true).await, None);
+        assert_eq!(reason(false, false, true).await, Some(LinkReason::NoSuchUser));
+        assert_eq!(reason(false, false, false).await, Some(LinkReason::Busy));
+    }
+
+    #[test]
+    fn large_entries_are_sent_in_pages_that_fit() {
+        seeds(20, |rng| {
+            let items: Vec<Export> = (0..6_000).map(|_| random::export(rng)).collect();
+            let write = Write::Exports { link: 1, first: 1, before: [0; 32], items: items.clone() };
+            let mut rows = stored::rows(1, &write).into_iter();
+            let value = rows.find(|row| row.table == Table::Exports).unwrap().value;
+            let mut sent = Vec::new();
+            while sent.len() < items.len() {
+                let position = sent.len() as u64;
+                let (_, page) = collect(&[(1, value.clone())], position, 6_000).unwrap();
+                let sizes = page.iter().map(|item| stored::encode_export(item).len());
+                let size: usize = sizes.sum();
+                assert!(page.len() == 1 || size <= limits::EXPORTS_BYTES as usize, "{size}");
+                sent.extend(page);
+            }
+            assert_eq!(sent, items);
+        });
+    }
+}

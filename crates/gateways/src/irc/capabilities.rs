@@ -1,0 +1,87 @@
+//! The IRCv3 capabilities that a client can turn on.
+
+use rustchat_chat::limits;
+
+/// Maximum number of lines in a message that is sent as a batch.
+pub(super) const MULTILINE_LINES: usize = 100;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cap {
+    AccountTag,
+    Batch,
+    Notify,
+    Registration,
+    History,
+    EventPlayback,
+    Redaction,
+    Multiline,
+    NoImplicitNames,
+    ReadMarker,
+    Echo,
+    InviteNotify,
+    Labels,
+    Tags,
+    MultiPrefix,
+    Sasl,
+    Time,
+    StandardReplies,
+    HostsInNames,
+}
+
+const ALL: [(Cap, &str); 19] = [
+    (Cap::AccountTag, "account-tag"),
+    (Cap::Batch, "batch"),
+    (Cap::Notify, "cap-notify"),
+    (Cap::Registration, "draft/account-registration"),
+    (Cap::History, "draft/chathistory"),
+    (Cap::EventPlayback, "draft/event-playback"),
+    (Cap::Redaction, "draft/message-redaction"),
+    (Cap::Multiline, "draft/multiline"),
+    (Cap::NoImplicitNames, "draft/no-implicit-names"),
+    (Cap::ReadMarker, "draft/read-marker"),
+    (Cap::Echo, "echo-message"),
+    (Cap::InviteNotify, "invite-notify"),
+    (Cap::Labels, "labeled-response"),
+    (Cap::Tags, "message-tags"),
+    (Cap::MultiPrefix, "multi-prefix"),
+    (Cap::Sasl, "sasl"),
+    (Cap::Time, "server-time"),
+    (Cap::StandardReplies, "standard-replies"),
+    (Cap::HostsInNames, "userhost-in-names"),
+];
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Capabilities(u32);
+
+impl Capabilities {
+    pub(super) const fn has(self, cap: Cap) -> bool {
+        self.0 & (1 << cap as u32) != 0
+    }
+
+    /// The set after a `CAP REQ`; `None` if it names an unknown capability.
+    pub(super) fn requested(self, list: &str) -> Option<Self> {
+        list.split_ascii_whitespace().try_fold(self, |Self(bits), word| {
+            let name = word.strip_prefix('-').unwrap_or(word);
+            let bit = 1 << ALL.iter().find(|(_, known)| *known == name)?.0 as u32;
+            Some(Self(if name == word { bits | bit } else { bits & !bit }))
+        })
+    }
+
+    pub(super) fn names(self) -> String {
+        let names = ALL.iter().filter(|(cap, _)| self.has(*cap)).map(|(_, name)| *name);
+        names.collect::<Vec<_>>().join(" ")
+    }
+
+    /// The list for `CAP LS`. It fits into one line, which clients before version 302 require.
+    pub(super) fn offered(with_values: bool) -> String {
+        let words = ALL.map(|(cap, name)| match cap {
+            Cap::Sasl if with_values => format!("{name}=PLAIN"),
+            Cap::Registration if with_values => format!("{name}=before-connect"),
+            Cap::Multiline if with_values => {
+                format!("{name}=max-bytes={},max-lines={MULTILINE_LINES}", limits::BODY_BYTES)
+            }
+            _ => name.to_owned(),
+        });
+        words.join(" ")
+    }
+}

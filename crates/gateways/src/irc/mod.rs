@@ -1,0 +1,19 @@
+//! IRC without I/O. The [`Translator`] is the server of an IRC client and the client of a session.
+//!
+//! ```text
+//! IRC client ⇄ lines ⇄ Translator ⇄ ClientMsg, ServerMsg ⇄ Session
+//!                          └→ reads the state; asks for history with a Query
+//! ```
+
+mod capabilities;
+pub mod input;
+mod line;
+mod names;
+mod numeric;
+mod output;
+pub mod query;
+mod text;
+pub mod token;
+mod translator;
+
+pub use translator::{Action, Translator, View};

@@ -1,0 +1,78 @@
+//! Users and rooms as IRC names them. `bob@east` is `bob/east`, because no nick has an `@`.
+
+use rustchat_chat::ids::UserId;
+use rustchat_chat::name::{FullName, RoomName, SERVICES, UserName};
+use rustchat_chat::rooms::RoomState;
+use rustchat_chat::state::State;
+
+/// The host shown for every user: addresses are not disclosed.
+pub(super) const HOST: &str = "rustchat";
+
+pub(super) fn nick(name: &str) -> String {
+    name.replace('@', "/")
+}
+
+pub(super) fn full_name(nick: &str) -> Option<FullName> {
+    FullName::fold(&nick.replace('/', "@")).ok()
+}
+
+/// The part of a source between `!` and `@`. It is unique, because bans and bots match on it.
+pub(super) fn ident(nick: &str) -> String {
+    nick.to_ascii_lowercase()
+}
+
+/// `nick!user@host`. Without the last two parts, clients mistake a nick with a dot for a server.
+pub(super) fn source(nick: &str) -> String {
+    format!("{nick}!{}@{HOST}", ident(nick))
+}
+
+pub(super) fn find_user(state: &State, nick: &str) -> Option<UserId> {
+    let FullName { name, cluster } = full_name(nick)?;
+    state.user_by_name(&name, cluster.as_ref().map(UserName::as_str))
+}
+
+pub(super) fn find_room<'a>(state: &'a State, channel: &str) -> Option<&'a RoomState> {
+    state.room_named(&RoomName::fold(channel).ok().filter(|_| channel.starts_with('#'))?)
+}
+
+pub(super) fn channel(room: &RoomState) -> String {
+    room.row.name.as_ref().map(RoomName::to_string).unwrap_or_default()
+}
+
+/// The service that a target names, also in the form `NickServ@services.example.org`.
+pub(super) fn service(target: &str) -> Option<&'static str> {
+    let name = target.split(['@', '/']).next()?.trim();
+    SERVICES.into_iter().find(|service| service.eq_ignore_ascii_case(name))
+}
+
+/// Whether a name matches a mask with `*` and `?`, ignoring case.
+pub(super) fn matches(mask: &str, name: &str) -> bool {
+    let mask = mask.as_bytes();
+    let name = name.as_bytes();
+    // `star`: the offsets after the last `*` and after what it has matched so far.
+    let mut m = 0;
+    let mut n = 0;
+    let mut star = None;
+    while let Some(letter) = name.get(n) {
+        match (mask.get(m), star) {
+            (Some(b'*'), _) => (m, star) = (m + 1, Some((m + 1, n))),
+            (Some(c), _) if *c == b'?' || c.eq_ignore_ascii_case(letter) => (m, n) = (m + 1, n + 1),
+            (_, Some((after, end))) => (m, n, star) = (after, end + 1, Some((after, end + 1))),
+            (_, None) => return false,
+        }
+    }
+    mask[m..].iter().all(|c| *c == b'*')
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn masks_match_whole_names() {
+        for mask in ["*", "#OPS-ops", "*ops", "#o?s*", "*p*p*s**"] {
+            assert!(super::matches(mask, "#ops-ops"), "{mask}");
+        }
+        for mask in ["", "#ops", "*op", "ops*", "#ops-ops?"] {
+            assert!(!super::matches(mask, "#ops-ops"), "{mask}");
+        }
+    }
+}

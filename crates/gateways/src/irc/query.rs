@@ -1,0 +1,66 @@
+//! The translator's queries for stored history.
+
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
+use rustchat_chat::note::Note;
+
+/// A history read on behalf of the logged-in user.
+#[derive(Clone, Copy, Debug)]
+pub enum Query {
+    /// The last seq that each conversation had at this log index.
+    SeqsAt(u64),
+    /// The last seq that the conversation had at this time.
+    SeqAtTime(ConversationId, u64),
+    /// The message with this seq.
+    Message(ConversationId, u64),
+    /// The note about the user's invitation to a room, or about the end of their membership.
+    OwnNote(ConversationId),
+    History(Selection),
+}
+
+/// The result of a query: seqs or messages.
+#[derive(Debug, Default)]
+pub struct QueryResult {
+    pub seqs: Vec<(ConversationId, u64)>,
+    /// In order of seq, one for each message.
+    pub runs: Vec<Run>,
+    /// Some or all are missing, because the servers that hold them do not answer.
+    pub is_unavailable: bool,
+}
+
+/// A position in a conversation's history.
+#[derive(Clone, Copy, Debug)]
+pub enum Anchor {
+    Start,
+    End,
+    Message(MessageId),
+    /// Milliseconds of UNIX time.
+    Time(u64),
+}
+
+/// The messages that a `CHATHISTORY` command asks for.
+#[derive(Clone, Copy, Debug)]
+pub struct Selection {
+    pub conversation: ConversationId,
+    pub from: Anchor,
+    /// The messages between the anchors that are nearest to `from`; with `None`, those around it.
+    pub towards: Option<Anchor>,
+    pub limit: usize,
+    /// Includes joins, topics, modes and reactions.
+    pub events: bool,
+    pub deletions: bool,
+}
+
+impl Selection {
+    /// Whether the client is shown this body. Only shown messages count towards the limit, because
+    /// clients treat a short page as the end of the history.
+    pub fn includes(&self, body: &Body) -> bool {
+        match body.kind {
+            KIND_DELETED => false,
+            KIND_DELETION => self.deletions,
+            KIND_REACTION => self.events,
+            KIND_NOTE => self.events && !matches!(Note::of(body), None | Some(Note::Invited(_))),
+            _ => true,
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! The commands, their help, and the checks that apply to all of them.
+
+use super::steps::Step;
+use super::{Refusable, Translator, View};
+use crate::irc::input::{Flaw, Message};
+use crate::irc::line::Line;
+use crate::irc::names;
+use crate::irc::numeric::*;
+use rustchat_chat::time::rfc3339;
+
+/// The syntax of each command, and what it does. `HELP` shows the syntax, and requests are checked
+/// against it: `<` marks a required parameter.
+const COMMANDS: [(&str, &str); 33] = [
+    ("AUTHENTICATE <data>", "Logs in by SASL PLAIN, with a token or your password."),
+    ("AWAY [text]", "Shows this client as offline; without a text, as online."),
+    ("BATCH <reference> [type] [target]", "Sends several lines as one message."),
+    ("CAP <subcommand> [capabilities]", "Lists and requests capabilities."),
+    ("CHATHISTORY subcommand target reference [reference] limit", "Fetches earlier messages."),
+    ("HELP [command]", "Explains a command."),
+    ("INVITE [nick channel]", "Invites somebody to a room, or lists your invitations."),
+    ("ISON <nicks>", "Shows which are online, if they share a conversation with you."),
+    ("JOIN <channels>", "Joins or creates rooms. You stay a member when you disconnect."),
+    ("KICK <channel> <nicks> [reason]", "Removes members from a room."),
+    ("LIST [masks]", "Lists the public rooms, and your private ones."),
+    ("MARKREAD target [timestamp]", "Gets or sets your read marker."),
+    (
+        "MODE <target> [modes] [nicks]",
+        "i private, m moderated, t topic, o moderator, v voice, b ban.",
+    ),
+    ("MOTD", "Shows the greeting."),
+    ("NAMES [channel]", "Lists the members of a room."),
+    ("NICK <nick>", "Your nick is the name of your account."),
+    ("NOTICE <target> text", "Sends a message that bots must not answer."),
+    ("PART <channels> [reason]", "Leaves public rooms; hides private ones until you reconnect."),
+    ("PASS <secret>", "Logs in without SASL: a token or your password, optionally after `name:`."),
+    ("PING <token>", "Asks for a PONG."),
+    ("PONG [token]", "Answers a PING, and so confirms the messages before it."),
+    ("PRIVMSG <target> text", "Sends a message to a room or a user, who may be offline."),
+    ("QUIT", "Disconnects. You stay in your rooms."),
+    ("REDACT <target> <msgid>", "Deletes a message."),
+    ("REGISTER <name> <email> <password>", "Creates an account. The email address is not kept."),
+    ("TAGMSG <target>", "Sends a reaction, or shows that you are writing."),
+    ("TIME", "Shows the server's time."),
+    ("TOPIC <channel> [topic]", "Gets or sets the topic of a room."),
+    ("USER <name> <mode> <unused> <realname>", "Completes the login. The real name is not kept."),
+    ("USERHOST <nicks>", "Shows the sources of users."),
+    ("VERSION", "Shows the server's version."),
+    ("WHO <mask> [%fields]", "Lists the members of a room, or users who share one with you."),
+    ("WHOIS <nick>", "Describes a user."),
+];
+
+fn name_of(usage: &str) -> &str {
+    usage.split(' ').next().unwrap_or(usage)
+}
+
+fn help_for(command: &str) -> Option<(&'static str, &'static str)> {
+    COMMANDS.into_iter().find(|(usage, _)| name_of(usage).eq_ignore_ascii_case(command))
+}
+
+impl Translator {
+    pub(super) fn execute(&mut self, view: View<'_>, message: &Message) -> Refusable {
+        if let Some(reference) = message.tag("batch").filter(|_| self.login.is_none()) {
+            return self.on_batched(&reference, message);
+        }
+        self.check(message)?;
+        match message.command.as_str() {
+            "PING" => {
+                let pong = Line::new(&self.server, "PONG").param(&self.server);
+                self.out.reply(pong.text(message.param(0)));
+            }
+            "PONG" => self.on_pong(message),
+            "QUIT" => self.then(Step::Quit),
+            "CAP" => self.on_cap(message)?,
+            "AUTHENTICATE" => self.on_authenticate(view, message.param(0))?,
+            "REGISTER" => self.on_register(message)?,
+            "NICK" => self.on_nick(message.param(0))?,
+            "PASS" | "USER" => self.on_pass_or_user(message)?,
+            _ if self.login.is_some() => self.reply(ERR_NOTREGISTERED, &[], "Log in first"),
+            _ => self.execute_logged_in(view, message)?,
+        }
+        self.continue_login(view);
+        Ok(())
+    }
+
+    fn check(&self, message: &Message) -> Refusable {
+        let command = message.command.as_str();
+        let usage = help_for(command).map_or("", |(usage, _)| usage);
+        let is_short = (0..usage.matches('<').count()).any(|at| message.param(at).is_empty());
+        match message.flaw {
+            Some(Flaw::TooLong) => Err(self.too_long()),
+            Some(Flaw::Encoding) => {
+                let text = "The line was dropped: set your client to UTF-8";
+                Err(self.fail(&[command, "INVALID_UTF8"], text))
+            }
+            None if is_short => {
+                Err(self.numeric(ERR_NEEDMOREPARAMS, &[command], &format!("Usage: {usage}")))
+            }
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn too_long(&self) -> Line {
+        self.numeric(ERR_INPUTTOOLONG, &[], "The line is too long: send it in parts")
+    }
+
+    fn execute_logged_in(&mut self, view: View<'_>, message: &Message) -> Refusable {
+        let state = view.state;
+        let first = message.param(0);
+        match message.command.as_str() {
+            "PRIVMSG" | "NOTICE" => self.on_text(message)?,
+            "TAGMSG" => self.on_tagmsg(state, message),
+            "REDACT" => self.on_redact(message)?,
+            "BATCH" => self.on_batch(message)?,
+            "JOIN" => self.on_join(first),
+            "PART" => self.on_part(message),
+            "KICK" => self.on_kick(message),
+            "INVITE" => self.on_invite(state, message),
+            "TOPIC" => self.on_topic(state, message)?,
+            "MODE" => self.on_mode(state, message)?,
+            "NAMES" => self.reply_all(self.names(state, first, usize::MAX)),
+            "LIST" => self.on_list(first),
+            "WHO" => self.on_who(state, message),
+            "WHOIS" => self.on_whois(view, message.param(message.params.len().min(2) - 1)),
+            "WHOWAS" => {
+                self.reply(ERR_WASNOSUCHNICK, &[first], "WHOIS knows offline users, too");
+                self.reply(RPL_ENDOFWHOWAS, &[first], "End of WHOWAS");
+            }
+            "ISON" => self.on_ison(view, message),
+            "USERHOST" => self.on_userhost(state, message),
+            "AWAY" => self.on_away(!first.is_empty()),
+            "CHATHISTORY" => self.on_chathistory(state, message)?,
+            "MARKREAD" => self.on_markread(view, message)?,
+            "MOTD" => self.motd(),
+            "VERSION" => self.version(state),
+            "TIME" => {
+                self.out.reply(self.numeric(RPL_TIME, &[&self.server], &rfc3339(view.now_ms)))
+            }
+            "HELP" | "HELPOP" => self.on_help(first),
+            "NS" => self.answer_as_service("nickserv"),
+            "CS" => self.answer_as_service("chanserv"),
+            other => match names::service(other) {
+                Some(service) => self.answer_as_service(service),
+                None => self.reply(ERR_UNKNOWNCOMMAND, &[other], "Unknown command: see HELP"),
+            },
+        }
+        Ok(())
+    }
+
+    fn on_help(&mut self, subject: &str) {
+        let all = COMMANDS.map(|(usage, _)| name_of(usage)).join(" ");
+        let (title, text) = match help_for(subject) {
+            Some(help) => help,
+            None if subject.is_empty() => ("HELP <command> explains one of these:", all.as_str()),
+            None => return self.reply(ERR_HELPNOTFOUND, &[subject], "No such command: see HELP"),
+        };
+        self.reply(RPL_HELPSTART, &[subject], title);
+        self.reply(RPL_HELPTXT, &[subject], text);
+        self.reply(RPL_ENDOFHELP, &[subject], "End of HELP");
+    }
+}

@@ -1,0 +1,210 @@
+//! Turns stored messages and notes into lines.
+
+use super::{Translator, modes};
+use crate::irc::capabilities::{Cap, MULTILINE_LINES};
+use crate::irc::line::Line;
+use crate::irc::names;
+use crate::irc::text::{Style, pieces, styled};
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::message::{
+    Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
+};
+use rustchat_chat::note::Note;
+use rustchat_chat::rooms::RoomState;
+use rustchat_chat::state::State;
+use rustchat_chat::text::{printable, printable_lines};
+use rustchat_chat::time::rfc3339;
+use rustchat_chat::write::RoomRole;
+use rustchat_wire::presence::Writer;
+
+/// What the messages of a run have in common, formatted once.
+pub(super) struct Envelope<'a> {
+    state: &'a State,
+    room: Option<&'a RoomState>,
+    first_seq: u64,
+    nick: String,
+    source: String,
+    target: String,
+    /// Only tags: the time and the account.
+    tags: Line,
+    /// The beginning of a `PRIVMSG`, with these tags.
+    privmsg: Line,
+    /// The message ID without its number.
+    id: String,
+}
+
+impl Envelope<'_> {
+    fn line(&self, command: &str) -> Line {
+        Line::new(&self.source, command).param(&self.target).with_tags_of(&self.tags)
+    }
+}
+
+impl Translator {
+    /// The channel or nick that a message of `sender` goes to; `None` if the client is not in the
+    /// channel.
+    pub(super) fn target(
+        &self,
+        state: &State,
+        id: ConversationId,
+        sender: UserId,
+    ) -> Option<String> {
+        let Some(direct) = state.conversation(id) else {
+            return self.shown(id).map(|(name, _)| name.to_owned());
+        };
+        let other = direct.row.members.iter().find(|member| **member != sender);
+        Some(self.nick_of(state, other.copied().unwrap_or(sender)))
+    }
+
+    pub(super) fn envelope<'a>(&self, state: &'a State, run: &Run) -> Option<Envelope<'a>> {
+        Some(self.envelope_to(state, run, self.target(state, run.conversation, run.sender)?))
+    }
+
+    pub(super) fn envelope_to<'a>(
+        &self,
+        state: &'a State,
+        run: &Run,
+        target: String,
+    ) -> Envelope<'a> {
+        let nick = match state.user(run.sender) {
+            Some(_) => self.nick_of(state, run.sender),
+            None => names::nick(&run.sender_name),
+        };
+        // An administrator's note has no sender.
+        let source = if nick.is_empty() { self.server.to_string() } else { names::source(&nick) };
+        let mut tags = Line::default();
+        if self.caps.has(Cap::Time) {
+            tags = tags.tag("time", &rfc3339(run.at_ms));
+        }
+        if self.caps.has(Cap::AccountTag) && !nick.is_empty() {
+            tags = tags.tag("account", &nick.to_ascii_lowercase());
+        }
+        if self.caps.has(Cap::Tags) && state.is_bot(run.sender) {
+            tags = tags.tag("bot", "");
+        }
+        let privmsg = Line::new(&source, "PRIVMSG").param(&target).with_tags_of(&tags);
+        let mut id = MessageId { number: 0, ..run.id(0) }.to_string();
+        id.pop();
+        let room = state.room(run.conversation);
+        let first_seq = run.first_seq;
+        Envelope { state, room, first_seq, nick, source, target, tags, privmsg, id }
+    }
+
+    /// Renders the body with this send number into `lines`, which must be empty.
+    pub(super) fn render(
+        &mut self,
+        to: &Envelope<'_>,
+        number: u64,
+        body: &Body,
+        lines: &mut Vec<Line>,
+    ) {
+        let text = String::from_utf8_lossy(&body.data);
+        let mut refers_to = body.refers_to.map(|id| id.to_string());
+        let words = || body.in_words().unwrap_or_default();
+        match (body.kind, body.is_change()) {
+            (KIND_DELETED, _) => {}
+            (KIND_TEXT, _) => self.render_text(to, styled(&text), lines),
+            // In a direct conversation, any client can write a body of this kind.
+            (KIND_NOTE, _) if to.room.is_some() => lines.extend(self.render_note(to, body)),
+            (KIND_EDIT, true) => self.render_text(to, (Style::Plain, &words()), lines),
+            (KIND_DELETION, true) if self.caps.has(Cap::Redaction) => {
+                lines.extend(refers_to.take().map(|id| to.line("REDACT").param(&id)));
+            }
+            (KIND_REACTION, true) if self.caps.has(Cap::Tags) => {
+                lines.push(to.line("TAGMSG").tag("+draft/react", &printable(&text)));
+            }
+            (_, true) => self.render_text(to, (Style::Action, &words()), lines),
+            _ => lines.push(to.line("NOTICE").text("(a message that IRC cannot show)")),
+        }
+        let Some(first) = lines.first_mut().filter(|_| self.caps.has(Cap::Tags)) else { return };
+        let line = std::mem::take(first).tag("msgid", &format!("{}{number}", to.id));
+        *first = match refers_to {
+            Some(id) => line.tag("+draft/reply", &id).tag("+reply", &id),
+            None => line,
+        };
+    }
+
+    fn render_text(
+        &mut self,
+        to: &Envelope<'_>,
+        (style, text): (Style, &str),
+        lines: &mut Vec<Line>,
+    ) {
+        let notice = (style == Style::Notice).then(|| to.line("NOTICE"));
+        let head = notice.as_ref().unwrap_or(&to.privmsg);
+        let (before, after) =
+            if style == Style::Action { ("\x01ACTION ", "\x01") } else { ("", "") };
+        let room = head.room().saturating_sub(before.len() + after.len());
+        let count = || printable_lines(text).map(|line| pieces(&line, room).count()).sum::<usize>();
+        let can_batch = self.caps.has(Cap::Multiline) && self.caps.has(Cap::Batch);
+        let mut batch = None;
+        if can_batch && style != Style::Action && (2..=MULTILINE_LINES).contains(&count()) {
+            let (id, start) = self.out.batch_start(&to.source, &["draft/multiline", &to.target]);
+            lines.push(start.with_tags_of(&to.tags));
+            batch = Some(id);
+        }
+        for line in printable_lines(text).filter(|line| batch.is_some() || !line.is_empty()) {
+            for (at, piece) in pieces(&line, room).enumerate() {
+                let line = head.with_printable([before, piece, after]).in_batch(batch);
+                let continues = at > 0 && batch.is_some();
+                lines.push(if continues { line.tag("draft/multiline-concat", "") } else { line });
+            }
+        }
+        lines.extend(batch.map(|id| self.out.batch_end(id)));
+    }
+
+    fn render_note(&self, to: &Envelope<'_>, body: &Body) -> Vec<Line> {
+        let Some(note) = Note::of(body) else { return Vec::new() };
+        let reason = Note::reason(body);
+        let nick = |name: &str| {
+            if name.eq_ignore_ascii_case(&self.nick) {
+                self.nick.clone()
+            } else {
+                names::nick(name)
+            }
+        };
+        let mode = |on: bool, letter: char| {
+            to.line("MODE").param(&format!("{}{letter}", if on { '+' } else { '-' }))
+        };
+        let ban = |on: bool, name: &str| mode(on, 'b').param(&modes::ban_mask(name));
+        let kick = |name: &str, why: &str| to.line("KICK").param(&nick(name)).text(why);
+        let since = |name: &str| Some(to.room?.member(names::find_user(to.state, name)?)?.since);
+        let line = match &note {
+            Note::Created | Note::Joined if !to.nick.is_empty() => to.line("JOIN"),
+            Note::Left => reason.into_iter().fold(to.line("PART"), Line::text),
+            Note::Removed(name) => kick(name, reason.unwrap_or(&to.nick)),
+            Note::Banned(name) if since(name) == Some(0) => ban(true, name),
+            Note::Banned(name) => return vec![ban(true, name), kick(name, "banned")],
+            Note::Unbanned(name) => ban(false, name),
+            Note::Invited(name) => {
+                let is_wanted = self.caps.has(Cap::InviteNotify) && to.nick != self.nick;
+                if !is_wanted && nick(name) != self.nick {
+                    return Vec::new();
+                }
+                let invite = Line::new(&to.source, "INVITE").with_tags_of(&to.tags);
+                invite.params(&[&nick(name), &to.target])
+            }
+            // An administrator has added the user.
+            Note::Role(name, role) if since(name) == Some(to.first_seq) => {
+                let join = Line::new(&names::source(&nick(name)), "JOIN").param(&to.target);
+                let op = (*role >= RoomRole::Moderator).then(|| mode(true, 'o').param(&nick(name)));
+                return std::iter::once(join).chain(op).collect();
+            }
+            Note::Role(name, role) => mode(*role >= RoomRole::Moderator, 'o').param(&nick(name)),
+            Note::Voice(name, on) => mode(*on, 'v').param(&nick(name)),
+            Note::Topic(topic) => to.line("TOPIC").text(topic),
+            Note::Set(setting, on) if setting == "private" => mode(*on, 'i'),
+            Note::Set(setting, on) if setting == "moderated" => mode(*on, 'm'),
+            Note::Set(setting, on) if setting == "open-topic" => mode(!on, 't'),
+            other => to.line("NOTICE").text(&other.to_string()),
+        };
+        vec![line]
+    }
+
+    pub(super) fn write_typing(&mut self, state: &State, (id, user): Writer) {
+        let is_wanted = self.caps.has(Cap::Tags) && user != self.user;
+        if let Some(target) = self.target(state, id, user).filter(|_| is_wanted) {
+            let line = Line::new(&names::source(&self.nick_of(state, user)), "TAGMSG");
+            self.out.push(line.param(&target).tag("+typing", "active"));
+        }
+    }
+}

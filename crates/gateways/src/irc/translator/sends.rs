@@ -1,0 +1,200 @@
+//! Numbers the client's messages and keeps them until they have an outcome. Echoes and labeled
+//! answers come from the acknowledgement, so only after a majority has the message.
+
+use super::messages::Draft;
+use super::steps::SETTLE_TIME;
+use super::{Translator, View};
+use crate::irc::capabilities::Cap;
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::message::Run;
+use rustchat_chat::state::State;
+use rustchat_wire::message::{Ack, ClientMsg, ClusterState, MarkEntry, SendRun};
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+/// Limits for the number and bytes of messages without an outcome. At either limit, reading from
+/// the client pauses.
+const WINDOW: usize = 64;
+const WINDOW_BYTES: usize = 32 * 1024;
+/// Clients show a line as sent at once, so they are warned of one that waits longer than an
+/// election takes.
+const WARN_AFTER: Duration = Duration::from_secs(3);
+
+struct Unconfirmed {
+    number: u64,
+    to: Target,
+    draft: Draft,
+    label: Option<String>,
+    since: Instant,
+}
+
+impl Unconfirmed {
+    fn run(&self) -> SendRun {
+        let bodies = vec![self.draft.body.clone()];
+        SendRun { group: 0, first_number: self.number, to: self.to, bodies }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct SendWindow {
+    pub cluster: ClusterState,
+    /// The device's last send number before this connection. `last` is the current one.
+    before: u64,
+    last: u64,
+    pending: VecDeque<Unconfirmed>,
+    /// When to resend all pending messages, after the session has dropped some.
+    resend: Option<Instant>,
+    warned: bool,
+}
+
+impl SendWindow {
+    pub(super) const fn begin_after(&mut self, last: u64) {
+        (self.before, self.last) = (last, last);
+    }
+
+    /// Whether this connection sent the device's message with this number.
+    pub(super) const fn is_own(&self, number: u64) -> bool {
+        self.before < number && number <= self.last
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.pending.is_empty()
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        let bytes: usize = self.pending.iter().map(|sent| sent.draft.body.data.len()).sum();
+        self.pending.len() >= WINDOW || bytes >= WINDOW_BYTES
+    }
+
+    /// Whether nothing is pending, or the oldest message has waited for [`SETTLE_TIME`].
+    pub(super) fn is_settled(&self, now: Instant) -> bool {
+        self.pending.front().is_none_or(|oldest| now >= oldest.since + SETTLE_TIME)
+    }
+
+    pub(super) const fn resend_at(&mut self, at: Instant) {
+        self.resend = Some(at);
+    }
+
+    fn warn_at(&self) -> Option<Instant> {
+        self.pending.front().filter(|_| !self.warned).map(|oldest| oldest.since + WARN_AFTER)
+    }
+
+    pub(super) fn next_tick(&self) -> Option<Instant> {
+        self.resend.into_iter().chain(self.warn_at()).min()
+    }
+
+    /// The message for the session with the pending messages from this offset on.
+    fn message(&self, from: usize) -> ClientMsg {
+        let runs = self.pending.range(from..).map(Unconfirmed::run).collect();
+        ClientMsg::Send { runs, confirmed: self.last - self.pending.len() as u64 }
+    }
+}
+
+impl Translator {
+    pub(super) fn submit(&mut self, to: Target, draft: Draft, since: Instant) {
+        self.sends.last += 1;
+        let number = self.sends.last;
+        let label = self.out.take_label();
+        self.sends.pending.push_back(Unconfirmed { number, to, draft, label, since });
+        if self.sends.resend.is_none() {
+            self.send(self.sends.message(self.sends.pending.len() - 1));
+        }
+    }
+
+    /// Returns whether something was due.
+    pub(super) fn check_sends(&mut self, now: Instant) -> bool {
+        if self.sends.resend.take_if(|at| now >= *at).is_some() {
+            self.send(self.sends.message(0));
+            return true;
+        }
+        if self.sends.warn_at().is_none_or(|at| now < at) {
+            return false;
+        }
+        self.sends.warned = true;
+        let ClusterState { live, voters, .. } = self.sends.cluster;
+        let why = if live <= voters / 2 {
+            format!("No majority ({live} of {voters} servers up).")
+        } else {
+            "The cluster is busy, or its disks are full.".to_owned()
+        };
+        self.notice(&format!("{why} Your messages wait here: stay connected."));
+        true
+    }
+
+    pub(super) fn warn_of_unconfirmed(&mut self) {
+        if !self.sends.is_empty() {
+            let count = self.sends.pending.len();
+            self.notice(&format!("The last {count} of your messages may not have been stored."));
+        }
+    }
+
+    pub(super) fn on_ack(&mut self, view: View<'_>, ack: &Ack) {
+        for run in &ack.outcomes {
+            let numbers = run.first_number..run.first_number + u64::from(run.count);
+            let oldest = self.sends.pending.front().map_or(u64::MAX, |oldest| oldest.number);
+            if let Outcome::Refused(refusal) = run.outcome
+                && self.sends.is_own(numbers.start)
+                && numbers.end <= oldest
+            {
+                self.notice(&format!("A room of another cluster refused your message: {refusal}"));
+            }
+            let is_meant = |sent: &mut Unconfirmed| numbers.contains(&sent.number);
+            while let Some(sent) = self.sends.pending.pop_front_if(is_meant) {
+                let offset = sent.number - numbers.start;
+                self.on_outcome(view.state, sent, run.outcome, offset);
+            }
+        }
+        // The session gives no outcome for a message that it has dropped, until it gets it again.
+        let is_skipped = self.sends.pending.front().is_some_and(|sent| sent.number <= ack.upto);
+        if ack.expected.is_some() || is_skipped {
+            self.sends.resend.get_or_insert(view.now);
+        }
+        if self.sends.is_empty() {
+            self.sends.pending.shrink_to_fit();
+            if std::mem::take(&mut self.sends.warned) {
+                self.notice("The cluster has confirmed your messages.");
+            }
+        }
+    }
+
+    fn on_outcome(&mut self, state: &State, sent: Unconfirmed, outcome: Outcome, offset: u64) {
+        let Unconfirmed { number, to, draft, label, .. } = sent;
+        let (conversation, seq, at_ms) = match outcome {
+            Outcome::Committed { conversation, first_seq, at_ms } => {
+                (conversation, first_seq + offset, at_ms)
+            }
+            Outcome::Accepted { conversation, at_ms } => (conversation, 0, at_ms),
+            Outcome::Refused(refusal) => {
+                let lines = self.not_sent(&draft, refusal).into_iter().collect();
+                return self.out.respond(label, lines);
+            }
+        };
+        self.keepalive.has_new_messages = true;
+        // Most clients report no read markers, so sending a message marks the conversation as read.
+        let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
+        self.send(ClientMsg::Mark(vec![mark]));
+        let run = Run {
+            conversation,
+            first_seq: seq,
+            at_ms,
+            sender: self.user,
+            sender_name: String::new(),
+            origin: state.meta().cluster,
+            device: self.device,
+            group: 0,
+            first_number: number,
+            bodies: vec![draft.body],
+        };
+        let envelope = self.envelope_to(state, &run, draft.target);
+        let is_echoed = self.caps.has(Cap::Echo);
+        let is_received = to == Target::User(self.user);
+        for (label, is_shown) in [(label, is_echoed), (None, is_received)] {
+            let mut lines = Vec::new();
+            if is_shown {
+                self.render(&envelope, number, &run.bodies[0], &mut lines);
+            }
+            self.out.respond(label, lines);
+        }
+    }
+}

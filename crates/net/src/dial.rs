@@ -1,0 +1,216 @@
+//! Connects to one server, and sends requests that need no login.
+
+use super::dns;
+use super::security::Security;
+use crate::connection::{ConnError, Reader, Writer, frames};
+use crate::tls::{self, Fingerprint, Stream};
+use bytes::Bytes;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use socket2::{SockRef, TcpKeepalive};
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+use tokio::net::{TcpSocket, TcpStream};
+use tokio::time::{sleep, timeout};
+
+/// Time limit for a DNS lookup if there is only one attempt: the system asks a second name server
+/// after 5 s.
+const DNS_TIMEOUT: Duration = Duration::from_secs(12);
+/// A host that does not answer counts as gone after about four seconds.
+const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
+    .with_time(Duration::from_secs(2))
+    .with_interval(Duration::from_secs(1))
+    .with_retries(2);
+/// If a name has several addresses, the next one is tried in parallel after this time.
+const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+
+/// Both directions of a connection.
+#[derive(Debug)]
+pub struct Conn {
+    pub reader: Reader,
+    pub writer: Writer,
+    /// Key that the server's cluster has proved; `None` on a connection without TLS.
+    pub authority: Option<Fingerprint>,
+}
+
+/// Connects to `address` (`host:port`). `time_limit` limits the connection and the TLS handshake,
+/// but not the DNS lookup before them.
+///
+/// # Errors
+/// The server cannot be reached in time, or does not have the key that `security` expects
+/// ([`tls::KeyChanged::of`]).
+pub async fn dial(address: &str, time_limit: Duration, security: Security) -> io::Result<Conn> {
+    dial_from(None, address, time_limit, security).await
+}
+
+/// Like [`dial`], from a given local address.
+///
+/// # Errors
+/// As for [`dial`]; or this machine has no such address.
+pub async fn dial_from(
+    from: Option<IpAddr>,
+    address: &str,
+    time_limit: Duration,
+    security: Security,
+) -> io::Result<Conn> {
+    dial_again(from, address, (DNS_TIMEOUT, time_limit), security).await
+}
+
+/// Like [`dial_from`], with separate time limits for the DNS lookup and the connection. For callers
+/// that retry.
+///
+/// # Errors
+/// See [`dial_from`].
+pub async fn dial_again(
+    from: Option<IpAddr>,
+    address: &str,
+    (look_up, time_limit): (Duration, Duration),
+    security: Security,
+) -> io::Result<Conn> {
+    let mut addresses = dns::addresses(address, look_up).await?;
+    addresses.retain(|to| from.is_none_or(|from| to.is_ipv4() == from.is_ipv4()));
+    let connect = async {
+        let stream = connect_any(from, addresses).await?;
+        match security.plain {
+            true => Ok(Stream::from(stream)),
+            false => tls::connect(stream, security.expected).await,
+        }
+    };
+    let stream = timeout(time_limit, connect).await.map_err(|_| io::ErrorKind::TimedOut)??;
+    let authority = stream.authority();
+    let (reader, writer) = frames(stream, limits::FRAME_SERVER)?;
+    Ok(Conn { reader, writer, authority })
+}
+
+/// Returns the first connection that succeeds. A silent address does not delay the others.
+async fn connect_any(from: Option<IpAddr>, addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
+    let mut left = addresses.into_iter();
+    let mut tries: FuturesUnordered<_> =
+        left.next().map(|to| connect(from, to)).into_iter().collect();
+    let mut failed = io::Error::from(io::ErrorKind::AddrNotAvailable);
+    loop {
+        tokio::select! {
+            Some(tried) = tries.next() => match tried {
+                Ok(stream) => return Ok(stream),
+                Err(why) => failed = why,
+            },
+            () = sleep(NEXT_ADDRESS), if !tries.is_empty() && left.len() > 0 => {}
+            else => return Err(failed),
+        }
+        tries.extend(left.next().map(|to| connect(from, to)));
+    }
+}
+
+async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> {
+    let socket = if to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    if let Some(from) = from {
+        socket.bind(SocketAddr::new(from, 0))?;
+    }
+    let stream = socket.connect(to).await?;
+    // Without keepalive, a client that only receives would not notice a host that vanished.
+    SockRef::from(&stream).set_tcp_keepalive(&KEEPALIVE)?;
+    Ok(stream)
+}
+
+/// Connects to a server and asks the question given by `purpose`. Connecting and answering may each
+/// take `time_limit`; `events_after` is as in [`Hello`]. Returns the answer and the key of the
+/// server's cluster, as in [`Conn`].
+///
+/// # Errors
+/// The server cannot be reached, or gives no valid answer in time.
+pub async fn ask(
+    address: &str,
+    purpose: Purpose,
+    time_limit: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
+    let conn = dial(address, time_limit, security);
+    ask_over(conn, purpose, time_limit, events_after).await
+}
+
+/// Like [`ask`], over a connection that is being made.
+///
+/// # Errors
+/// As for [`ask`].
+pub async fn ask_over(
+    conn: impl Future<Output = io::Result<Conn>>,
+    purpose: Purpose,
+    time_limit: Duration,
+    events_after: Option<u64>,
+) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
+    let hello = Hello { purpose, events_after, ..hello() };
+    exchange_hello(conn.await?, hello, time_limit).await
+}
+
+/// Fetches a server's welcome without logging in.
+///
+/// # Errors
+/// As for [`ask`]; or the server accepts no clients at the moment.
+pub async fn identify(
+    conn: impl Future<Output = io::Result<Conn>>,
+    time_limit: Duration,
+) -> Result<(Welcome, Option<Fingerprint>), ConnError> {
+    let device = Some(DeviceId(rand::random()));
+    // Prevents a redirect: any server of the cluster will do.
+    let hello = Hello { purpose: Purpose::Chat, device, placed: true, ..hello() };
+    match exchange_hello(conn.await?, hello, time_limit).await? {
+        (ServerMsg::Welcome(welcome), key) => Ok((welcome, key)),
+        (ServerMsg::GoAway { text, .. }, _) => Err(io::Error::other(text).into()),
+        _ => Err(io::Error::other("it accepts no clients at the moment").into()),
+    }
+}
+
+pub const fn hello() -> Hello {
+    Hello {
+        min: rustchat_wire::VERSION,
+        max: rustchat_wire::VERSION,
+        features: 0,
+        purpose: Purpose::Where,
+        device: None,
+        placed: false,
+        cluster: None,
+        events_after: None,
+    }
+}
+
+/// Sends a hello and waits for the answer.
+async fn exchange_hello(
+    mut conn: Conn,
+    hello: Hello,
+    time_limit: Duration,
+) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
+    let payload = send_hello(&mut conn, hello, time_limit).await?;
+    Ok((decode_server(payload)?, conn.authority))
+}
+
+/// Sends a hello and returns the encoded answer.
+pub(crate) async fn send_hello(
+    conn: &mut Conn,
+    hello: Hello,
+    time_limit: Duration,
+) -> Result<Bytes, ConnError> {
+    let answer = async {
+        conn.writer.push(&encode_client(&ClientMsg::Hello(hello)));
+        conn.writer.flush_all().await?;
+        let payload = conn.reader.next().await.map_err(explained)?;
+        Ok(payload.ok_or(io::ErrorKind::UnexpectedEof).map_err(io::Error::from)?)
+    };
+    match timeout(time_limit, answer).await {
+        Ok(result) => result,
+        Err(_) => Err(io::Error::from(io::ErrorKind::TimedOut).into()),
+    }
+}
+
+/// Replaces TLS errors by readable messages.
+fn explained(error: ConnError) -> ConnError {
+    match error {
+        ConnError::Io(error) => tls::explained(error).into(),
+        other => other,
+    }
+}

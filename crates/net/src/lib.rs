@@ -1,0 +1,17 @@
+//! Connections: TLS and keys, framed streams, name lookups, discovery by UDP, and the requests
+//! that need no login. Clients, servers and links all use them.
+//!
+//! Start at [`dial::dial`], which connects to a server, and at [`connection::frames`].
+
+pub mod admin;
+pub mod connection;
+pub mod dial;
+pub mod discovery;
+pub mod dns;
+pub mod security;
+pub mod status;
+pub mod survey;
+pub mod tls;
+
+mod minimum_rate;
+mod outgoing;

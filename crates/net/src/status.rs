@@ -1,0 +1,101 @@
+//! Asks one server for its status. Works without a leader.
+
+use crate::connection::ConnError;
+use crate::dial;
+use crate::security::Security;
+use rustchat_report::FailureCause;
+use rustchat_wire::client::decode_with_details;
+use rustchat_wire::message::{Hello, Purpose, ServerMsg};
+use rustchat_wire::status::Status;
+use rustchat_wire::status_details::StatusDetails;
+use std::io;
+use std::time::Duration;
+
+/// Why the status of a server is unknown.
+#[derive(Debug, thiserror::Error)]
+pub enum StatusError {
+    /// The server cannot be reached in time.
+    #[error(transparent)]
+    Unreachable(#[from] ConnError),
+    /// The server is too busy to answer.
+    #[error("the server is busy")]
+    Busy,
+    /// The server gave another answer.
+    #[error("{0}")]
+    NoStatus(String),
+}
+
+impl StatusError {
+    /// The reason as a stable code, for programs.
+    #[must_use]
+    pub fn cause(&self) -> FailureCause {
+        let error = match self {
+            Self::Unreachable(ConnError::Io(error)) => error,
+            Self::Unreachable(ConnError::Truncated) => return FailureCause::Closed,
+            Self::Unreachable(ConnError::Wire(_) | ConnError::Encrypted | ConnError::Early)
+            | Self::NoStatus(_) => {
+                return FailureCause::Protocol;
+            }
+            Self::Busy => return FailureCause::Busy,
+        };
+        match error.kind() {
+            io::ErrorKind::ConnectionRefused => FailureCause::Refused,
+            io::ErrorKind::TimedOut => FailureCause::Timeout,
+            io::ErrorKind::UnexpectedEof
+            | io::ErrorKind::ConnectionReset
+            | io::ErrorKind::ConnectionAborted
+            | io::ErrorKind::BrokenPipe => FailureCause::Closed,
+            io::ErrorKind::HostUnreachable | io::ErrorKind::NetworkUnreachable => {
+                FailureCause::NoRoute
+            }
+            _ => FailureCause::Other,
+        }
+    }
+}
+
+/// Asks the server at `address` (`host:port` for clients) for its status, within `timeout`.
+///
+/// # Errors
+/// See [`StatusError`].
+pub async fn status(
+    address: &str,
+    timeout: Duration,
+    security: Security,
+) -> Result<Status, StatusError> {
+    status_and_events(address, timeout, None, security).await
+}
+
+/// Like [`status`], with the server's events after the one with the ID `events_after`: as many as
+/// fit into one answer, oldest first.
+///
+/// # Errors
+/// See [`StatusError`].
+pub async fn status_and_events(
+    address: &str,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Result<Status, StatusError> {
+    let (status, _) = status_and_details(address, timeout, events_after, security).await?;
+    Ok(status)
+}
+
+pub(crate) async fn status_and_details(
+    address: &str,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Result<(Status, StatusDetails), StatusError> {
+    let mut conn = dial::dial(address, timeout, security).await.map_err(ConnError::Io)?;
+    let hello = Hello { purpose: Purpose::Status, events_after, ..dial::hello() };
+    let payload = dial::send_hello(&mut conn, hello, timeout).await?;
+    let (answer, details) = decode_with_details(payload).map_err(ConnError::Wire)?;
+    match answer {
+        ServerMsg::Status(status) => Ok((*status, details)),
+        ServerMsg::Busy { .. } => Err(StatusError::Busy),
+        ServerMsg::GoAway { text, .. } | ServerMsg::Refused { text, .. } => {
+            Err(StatusError::NoStatus(text))
+        }
+        _ => Err(StatusError::NoStatus("the server gave an unexpected answer".into())),
+    }
+}

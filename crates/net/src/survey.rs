@@ -1,0 +1,109 @@
+//! Collects the reports of a cluster's servers, for `status`, `dash` and the admin commands.
+
+use super::security::Security;
+use super::status::status_and_details;
+use futures::future::join_all;
+use rustchat_report::NodeReport;
+use rustchat_report::timeline::Timeline;
+use rustchat_wire::status::Status;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+/// Clock difference between servers, in milliseconds, within which no event is missed.
+const SKEW_MS: u64 = 60_000;
+
+/// Asks one server. The row contains its status, or the error.
+pub async fn ask(
+    addr: String,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> NodeReport {
+    let begin = Instant::now();
+    let answer = status_and_details(&addr, timeout, events_after, security).await;
+    let took = begin.elapsed();
+    match answer {
+        Ok((status, details)) => NodeReport {
+            addr,
+            seat: Some(status.seat),
+            skew_ms: skew(&status, took),
+            status: Some(Box::new(status)),
+            details,
+            round_trip: Some(took),
+            ..NodeReport::default()
+        },
+        Err(error) => NodeReport {
+            addr,
+            error: Some((error.cause(), error.to_string())),
+            ..NodeReport::default()
+        },
+    }
+}
+
+/// The server's clock minus the local one, in milliseconds. `None` if the server does not report
+/// its time.
+fn skew(status: &Status, took: Duration) -> Option<i64> {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let then = i64::try_from(since.saturating_sub(took / 2).as_millis()).ok()?;
+    let theirs = i64::try_from(status.now_ms).ok().filter(|ms| *ms > 0)?;
+    Some(theirs - then)
+}
+
+/// Fetches the servers' events page by page, back to `from_ms` (in milliseconds of UNIX time). A
+/// server's first answer has only its newest ones.
+pub async fn read_back(
+    rows: &[NodeReport],
+    timeline: &mut Timeline,
+    from_ms: u64,
+    (time_limit, security): (Duration, Security),
+) {
+    let from_ms = from_ms.saturating_sub(SKEW_MS);
+    for row in rows {
+        let Some(status) = row.fresh() else { continue };
+        let Some(first) = status.events.first().map(|event| event.id) else { continue };
+        // Event IDs are derived from the time in microseconds.
+        let mut after = from_ms.saturating_mul(1000).max(1);
+        while after < first {
+            let page = ask(row.addr.clone(), time_limit, Some(after), security).await;
+            timeline.take(&page);
+            let last = page.fresh().and_then(|status| status.events.last()).map(|event| event.id);
+            match last.filter(|last| *last > after) {
+                Some(last) => after = last,
+                None => break,
+            }
+        }
+    }
+}
+
+/// Asks these servers, then the other members that they report, each group concurrently. Sorted by
+/// node ID.
+pub async fn ask_all(
+    targets: Vec<String>,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Vec<NodeReport> {
+    let named: BTreeSet<String> = targets.into_iter().collect();
+    let asked = named.into_iter().map(|addr| ask(addr, timeout, events_after, security));
+    let mut rows = join_all(asked).await;
+    let told: BTreeSet<(u32, String)> = rows
+        .iter()
+        .filter_map(NodeReport::fresh)
+        .flat_map(|status| &status.servers)
+        .map(|server| (server.seat, server.for_clients()))
+        .collect();
+    for row in &mut rows {
+        let same = |told: &&(u32, String)| told.1 == row.addr;
+        row.seat = row.seat.or_else(|| told.iter().find(same).map(|told| told.0));
+    }
+    let node_ids: BTreeSet<u32> = rows.iter().filter_map(|row| row.seat).collect();
+    let others = told.into_iter().filter(|(node_id, _)| !node_ids.contains(node_id));
+    let others = others.map(|(node_id, addr)| async move {
+        NodeReport { seat: Some(node_id), ..ask(addr, timeout, events_after, security).await }
+    });
+    rows.extend(join_all(others).await);
+    rows.sort_by(|a, b| {
+        (a.seat.is_none(), a.seat, &a.addr).cmp(&(b.seat.is_none(), b.seat, &b.addr))
+    });
+    rows
+}

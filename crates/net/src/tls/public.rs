@@ -1,0 +1,137 @@
+//! The operator's own certificate, for programs that know nothing of the cluster's authority: IRC
+//! clients and senders of webhooks.
+
+use super::identity::times;
+use super::{KeysError, PROVIDER, date, file};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::sign::CertifiedKey;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::SystemTime;
+
+/// The time left at which a renewal is overdue: certificates of 45 days are renewed with 15 left.
+const EXPIRING_S: u64 = 10 * 86_400;
+
+/// A certificate chain and its key in PEM files, which another program renews. Handshakes fail
+/// until they have been loaded.
+#[derive(Debug)]
+pub struct PublicCertificate {
+    chain_file: PathBuf,
+    key_file: PathBuf,
+    current: RwLock<Option<Arc<CertifiedKey>>>,
+}
+
+impl PublicCertificate {
+    #[must_use]
+    pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
+        Self { chain_file, key_file, current: RwLock::new(None) }
+    }
+
+    fn current(&self) -> Option<Arc<CertifiedKey>> {
+        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// When the certificate in use expires, in seconds of UNIX time.
+    #[must_use]
+    pub fn expires_at_s(&self) -> Option<u64> {
+        let (_, until) = times(self.current()?.cert.first()?)?;
+        Some(until)
+    }
+
+    /// A warning if the certificate in use has expired at `now_s`, or does so soon.
+    #[must_use]
+    pub fn expiry_warning(&self, now_s: u64) -> Option<String> {
+        let until = self.expires_at_s().filter(|until| until.saturating_sub(now_s) < EXPIRING_S)?;
+        let verb = if until < now_s { "expired" } else { "expires" };
+        Some(format!("the certificate for IRC and webhooks (tls_cert) {verb} on {}", date(until)))
+    }
+
+    /// Reads the files. Returns whether they have a new certificate.
+    ///
+    /// # Errors
+    /// What is wrong with them. A certificate that is not valid at `now` is an error, too. It is
+    /// used only if there is no other, since clients may have pinned it.
+    pub fn load(&self, now: SystemTime) -> Result<bool, KeysError> {
+        let read = self.read()?;
+        let current = self.current();
+        let (from, until) = (read.cert.first().and_then(times))
+            .ok_or_else(|| bad(&self.chain_file, "the certificate is damaged"))?;
+        let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
+        let valid = (from..=until).contains(&now);
+        let new = current.is_none_or(|current| valid && current.cert != read.cert);
+        if new {
+            *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(read));
+        }
+        if valid {
+            return Ok(new);
+        }
+        let why = format!("it is valid from {} until {}: renew it", date(from), date(until));
+        Err(bad(&self.chain_file, &why))
+    }
+
+    fn read(&self) -> Result<CertifiedKey, KeysError> {
+        let text = file::read(&self.chain_file)?;
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
+        let chain = (chain.ok().filter(|chain| !chain.is_empty()))
+            .ok_or_else(|| bad(&self.chain_file, "it must hold certificates in PEM format"))?;
+        let key = PrivateKeyDer::from_pem_slice(file::read(&self.key_file)?.as_bytes())
+            .map_err(|_| bad(&self.key_file, "it must hold an unencrypted key in PEM format"))?;
+        CertifiedKey::from_der(chain, key, &PROVIDER).map_err(|error| {
+            let why = format!("it cannot be used with {}: {error}", self.chain_file.display());
+            bad(&self.key_file, &why)
+        })
+    }
+}
+
+fn bad(file: &Path, why: &str) -> KeysError {
+    KeysError::Bad { file: file.to_path_buf(), why: why.to_owned() }
+}
+
+impl ResolvesServerCert for PublicCertificate {
+    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        self.current()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rcgen::{CertificateParams, KeyPair, date_time_ymd};
+
+    /// A certificate that expires in this year, and its key.
+    fn issue(year: i32) -> (String, String) {
+        let key = KeyPair::generate().unwrap();
+        let mut params = CertificateParams::new(["chat.example".to_owned()]).unwrap();
+        params.not_after = date_time_ymd(year, 1, 1);
+        (params.self_signed(&key).unwrap().pem(), key.serialize_pem())
+    }
+
+    #[test]
+    fn only_a_valid_certificate_with_its_key_replaces_another() {
+        let dir = tempfile::tempdir().unwrap();
+        let public = PublicCertificate::new(dir.path().join("crt"), dir.path().join("key"));
+        assert!(matches!(public.load(SystemTime::now()), Err(KeysError::Missing(_))));
+        let load = |chain: &str, key: &str| {
+            std::fs::write(&public.chain_file, chain).unwrap();
+            std::fs::write(&public.key_file, key).unwrap();
+            public.load(SystemTime::now()).ok()
+        };
+        let first = issue(3000);
+        let second = issue(3001);
+        let expired = issue(2001);
+        assert_eq!(load(&first.0, &first.1), Some(true));
+        assert_eq!(load(&second.0, &first.1), None, "half renewed");
+        assert_eq!(load(&expired.0, &expired.1), None);
+        assert_eq!(load("", ""), None);
+        assert_eq!(load(&first.0, &first.1), Some(false), "it stayed in use");
+        let until = public.expires_at_s().unwrap();
+        let warning = |now_s| public.expiry_warning(now_s).unwrap_or_default();
+        assert_eq!(warning(until - 15 * 86_400), "");
+        assert!(warning(until - 9 * 86_400).ends_with("expires on 3000-01-01"));
+        assert!(warning(until + 1).ends_with("expired on 3000-01-01"));
+        assert_eq!(load(&second.0, &second.1), Some(true));
+        assert_eq!(warning(until + 1), "");
+    }
+}

@@ -1,0 +1,74 @@
+//! The server's side of TLS for clients: it proves its cluster, and requests no certificate.
+
+use super::handshakes::Handshakes;
+use super::{Identity, PROVIDER, Stream};
+use rustls::ServerConfig;
+use rustls::crypto::CryptoProvider;
+use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
+use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
+use rustls::version::TLS13;
+use std::io;
+use std::sync::Arc;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsAcceptor;
+
+/// Accepts connections of clients.
+#[derive(Clone)]
+pub struct Server {
+    acceptor: TlsAcceptor,
+    handshakes: Handshakes,
+}
+
+impl Server {
+    /// # Errors
+    /// TLS cannot be set up, or no thread can be started.
+    pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
+        Self::with(PROVIDER.clone(), Arc::clone(identity) as Arc<_>)
+    }
+
+    /// A server for clients other than rustchat, which may lack X25519.
+    pub fn public(certificate: Arc<dyn ResolvesServerCert>) -> io::Result<Self> {
+        let kx_groups = vec![X25519, SECP256R1, SECP384R1];
+        let provider = CryptoProvider { kx_groups, ..CryptoProvider::clone(&PROVIDER) };
+        Self::with(Arc::new(provider), certificate)
+    }
+
+    fn with(
+        provider: Arc<CryptoProvider>,
+        certificate: Arc<dyn ResolvesServerCert>,
+    ) -> io::Result<Self> {
+        let mut config = ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&TLS13])
+            .map_err(io::Error::other)?
+            .with_no_client_auth()
+            .with_cert_resolver(certificate);
+        disable_resumption(&mut config);
+        let acceptor = TlsAcceptor::from(Arc::new(config));
+        Ok(Self { acceptor, handshakes: Handshakes::start()? })
+    }
+
+    /// Does the handshake on an accepted connection. The caller limits the time.
+    ///
+    /// # Errors
+    /// The other side does not speak TLS 1.3, or has disconnected.
+    pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
+        let secured = self.handshakes.run(self.acceptor.accept(stream)).await?;
+        Ok(Stream::Tls(Box::new(secured.into())))
+    }
+
+    /// Like [`Server::accept`], but within a connection that another cluster relays.
+    ///
+    /// # Errors
+    /// See [`Server::accept`].
+    pub async fn accept_within(&self, stream: Stream) -> io::Result<Stream> {
+        let secured = self.handshakes.run(self.acceptor.accept(stream)).await?;
+        Ok(Stream::Within(Box::new(secured.into())))
+    }
+}
+
+/// Disables session resumption: a handshake costs little, and nothing is kept for clients that are
+/// gone.
+pub(super) fn disable_resumption(config: &mut ServerConfig) {
+    config.session_storage = Arc::new(NoServerSessionStorage {});
+    config.send_tls13_tickets = 0;
+}

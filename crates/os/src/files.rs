@@ -1,0 +1,73 @@
+//! Files that a crash leaves either as they were or whole.
+
+use std::fs::{File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+/// The mode of a file for its owner alone.
+pub const PRIVATE: u32 = 0o600;
+/// The mode of a file that the umask alone restricts.
+pub const SHARED: u32 = 0o666;
+
+/// Creates or replaces the file at `path`, and returns once the change is on the disk. The umask
+/// applies to `mode`.
+///
+/// The content is first written to `PATH.tmp`. That name is fixed, so that the next call removes
+/// what a crash left behind; so only one writer at a time may use a path.
+pub fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
+    let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?;
+    let directory = directory_of(path);
+    match std::fs::remove_file(path.with_added_extension("tmp")) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let mut draft = tempfile::Builder::new()
+        .prefix(name)
+        .rand_bytes(0)
+        .suffix(".tmp")
+        .permissions(Permissions::from_mode(mode))
+        .tempfile_in(directory)?;
+    draft.as_file_mut().write_all(content)?;
+    draft.as_file().sync_all()?;
+    draft.persist(path)?;
+    sync_directory(directory)
+}
+
+/// Makes the creation, renaming and removal of a directory's files durable.
+pub fn sync_directory(directory: &Path) -> io::Result<()> {
+    File::open(directory)?.sync_all()
+}
+
+fn directory_of(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn a_file_is_replaced_and_what_a_crash_left_is_removed() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("keys.json");
+        replace(&path, b"the first", SHARED).unwrap();
+        fs::write(directory.path().join("keys.json.tmp"), "torn").unwrap();
+        replace(&path, b"second", PRIVATE).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), b"second");
+        assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, PRIVATE);
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn a_failure_keeps_its_kind_and_leaves_nothing() {
+        let directory = tempfile::tempdir().unwrap();
+        let missing = replace(&directory.path().join("missing/file"), b"", PRIVATE);
+        assert_eq!(missing.unwrap_err().kind(), io::ErrorKind::NotFound);
+        let taken = directory.path().join("taken");
+        fs::create_dir(&taken).unwrap();
+        assert_eq!(replace(&taken, b"", PRIVATE).unwrap_err().kind(), io::ErrorKind::IsADirectory);
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+}

@@ -1,0 +1,222 @@
+//! Decides when a node without a leader campaigns: only while a majority is connected. Pure.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+/// Delay between the first campaigns of two connected voters, so that the first one is heard before
+/// the second one campaigns.
+const STAGGER: Duration = Duration::from_millis(15);
+/// Random extra delay, for voters that do not see the same peers.
+const JITTER: Duration = Duration::from_millis(10);
+/// Delay before the same node campaigns again; up to as much is added at random. Two nodes that
+/// campaign at the same moment each vote for themselves, and nobody is elected. The random part
+/// lets one of them go first the next time.
+pub(super) const RETRY: Duration = Duration::from_millis(250);
+/// Lost elections double [`RETRY`] up to this many times, because elections take longer on slow
+/// disks.
+const MAX_DOUBLINGS: u32 = 3;
+
+/// The facts that decide whether to campaign.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ElectionView {
+    pub me: u64,
+    /// The sets of voters; two while the membership changes.
+    pub configs: Vec<BTreeSet<u64>>,
+    /// Raft IDs of the connected servers and of this node.
+    pub live: BTreeSet<u64>,
+    /// A leader was heard within the lease, or this node leads.
+    pub led: bool,
+    /// This node is drained and lets the others campaign.
+    pub drained: bool,
+    /// Term and Raft ID of the candidate (maybe this node) that got this node's vote, as long as
+    /// that candidate does not lead. It may be about to.
+    pub voted: Option<(u64, u64)>,
+}
+
+impl ElectionView {
+    /// Whether this node is a voter and connected with a majority of every set of voters.
+    pub(super) fn majority(&self) -> bool {
+        let heard = |set: &BTreeSet<u64>| 2 * set.intersection(&self.live).count() > set.len();
+        !self.configs.is_empty()
+            && self.configs.iter().any(|set| set.contains(&self.me))
+            && self.configs.iter().all(heard)
+    }
+
+    /// Number of connected voters with a lower Raft ID.
+    fn rank(&self) -> u32 {
+        let voters: BTreeSet<u64> = self.configs.iter().flatten().copied().collect();
+        let before = voters.intersection(&self.live).filter(|id| **id < self.me).count();
+        u32::try_from(before).unwrap_or_default()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ElectionStep {
+    /// Whether openraft may campaign by its own timers.
+    Allow(bool),
+    /// Campaign now, with a pre-vote.
+    Elect,
+}
+
+/// Decides when to campaign.
+#[derive(Debug, Default)]
+pub(super) struct Elections {
+    allowed: bool,
+    next: Option<Instant>,
+    voted: Option<(u64, u64)>,
+    /// Number of terms in which this node has voted for itself since there last was a leader.
+    rounds: u32,
+}
+
+impl Elections {
+    /// Decides what to do. `chance` is a random number in 0..1 that spreads nodes which decide at
+    /// the same moment.
+    pub(super) fn on_view(
+        &mut self,
+        view: &ElectionView,
+        now: Instant,
+        chance: f64,
+    ) -> Vec<ElectionStep> {
+        let mut steps = Vec::new();
+        let allowed = view.majority() && !view.drained;
+        if allowed != self.allowed {
+            self.allowed = allowed;
+            steps.push(ElectionStep::Allow(allowed));
+        }
+        // A candidate that has just got this node's vote needs a moment to be heard as leader. A
+        // campaign in that moment would depose it.
+        let alone = view.live.len() == 1;
+        let just_voted = view.voted.filter(|_| view.voted != self.voted && !alone);
+        self.voted = view.voted;
+        if !allowed || view.led {
+            (self.next, self.rounds) = (None, 0);
+            return steps;
+        }
+        let again = RETRY + RETRY.mul_f64(chance);
+        if let Some((_, candidate)) = just_voted {
+            self.rounds += u32::from(candidate == view.me);
+            let lost = self.rounds.saturating_sub(1).min(MAX_DOUBLINGS);
+            self.next = Some(now + again * (1 << lost));
+        }
+        let first = if alone { now } else { now + STAGGER * view.rank() + JITTER.mul_f64(chance) };
+        let next = *self.next.get_or_insert(first);
+        if now >= next {
+            self.next = Some(now + again);
+            steps.push(ElectionStep::Elect);
+        }
+        steps
+    }
+
+    /// When to decide again even if nothing changes.
+    pub(super) const fn next(&self) -> Option<Instant> {
+        self.next
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn view(live: &[u64]) -> ElectionView {
+        let configs = vec![(1..=5).collect()];
+        ElectionView {
+            me: 1,
+            configs,
+            live: live.iter().copied().collect(),
+            ..ElectionView::default()
+        }
+    }
+
+    #[test]
+    fn a_drained_node_does_not_campaign_for_a_while() {
+        let mut elections = Elections::default();
+        let now = Instant::now();
+        let drained = ElectionView { drained: true, ..view(&[1, 2, 3]) };
+        assert_eq!(
+            elections.on_view(&view(&[1, 2, 3]), now, 0.0),
+            [ElectionStep::Allow(true), ElectionStep::Elect]
+        );
+        assert_eq!(
+            elections.on_view(&drained, now, 0.0),
+            [ElectionStep::Allow(false)],
+            "nor by a timer"
+        );
+        let again = elections.on_view(&view(&[1, 2, 3]), now, 0.0);
+        assert_eq!(again, [ElectionStep::Allow(true), ElectionStep::Elect], "nobody else has");
+    }
+
+    #[test]
+    fn a_voter_gives_its_candidate_time_to_win() {
+        let mut elections = Elections::default();
+        let now = Instant::now();
+        let led = ElectionView { led: true, ..view(&[1, 2, 3]) };
+        elections.on_view(&led, now, 0.0);
+        // This node has transferred leadership, and voted for node 3 in term 2.
+        let voted = ElectionView { voted: Some((2, 3)), ..view(&[1, 2, 3]) };
+        assert_eq!(elections.on_view(&voted, now, 0.0), []);
+        let later = now + RETRY.mul_f64(0.9);
+        assert_eq!(elections.on_view(&voted, later, 0.0), [], "it waits, but not for ever");
+        assert_eq!(elections.on_view(&voted, now + RETRY, 0.0), [ElectionStep::Elect]);
+        let next = ElectionView { voted: Some((3, 2)), ..view(&[1, 2, 3]) };
+        let later = now + 2 * RETRY;
+        assert_eq!(
+            elections.on_view(&next, later, 0.0),
+            [],
+            "it waits as long for another candidate"
+        );
+        assert_eq!(elections.on_view(&next, later + RETRY, 0.0), [ElectionStep::Elect]);
+    }
+
+    /// Two nodes campaign at the same moment, several times in a row.
+    #[test]
+    fn a_split_vote_is_followed_by_another_election_soon_and_the_next_ones_later() {
+        let mut elections = Elections::default();
+        let mut now = Instant::now();
+        assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0).len(), 2);
+        for (term, factor) in (2..).zip([1, 2, 4, 8, 8]) {
+            let split = ElectionView { voted: Some((term, 1)), ..view(&[1, 2, 3]) };
+            assert_eq!(elections.on_view(&split, now, 0.0), [], "its votes may be on their way");
+            now += RETRY * factor;
+            let early = now - Duration::from_millis(1);
+            assert_eq!(elections.on_view(&split, early, 0.0), []);
+            assert_eq!(elections.on_view(&split, now, 0.0), [ElectionStep::Elect]);
+        }
+        elections.on_view(&ElectionView { led: true, ..view(&[1, 2, 3]) }, now, 0.0);
+        elections.on_view(&ElectionView { voted: Some((9, 1)), ..view(&[1, 2, 3]) }, now, 0.0);
+        assert_eq!(elections.next(), Some(now + RETRY), "somebody led in between");
+    }
+
+    #[test]
+    fn an_election_starts_only_once_a_majority_is_connected() {
+        let mut elections = Elections::default();
+        let start = Instant::now();
+        for ms in 0..20_000 {
+            let now = start + Duration::from_millis(ms);
+            assert_eq!(elections.on_view(&view(&[1, 2]), now, 0.5), []);
+        }
+        let now = start + Duration::from_secs(20);
+        let first = elections.on_view(&view(&[1, 2, 4]), now, 0.5);
+        assert_eq!(first, [ElectionStep::Allow(true)]);
+        let later = now + STAGGER * 3 + JITTER;
+        assert_eq!(elections.on_view(&view(&[1, 2, 4]), later, 0.5), [ElectionStep::Elect]);
+        assert_eq!(elections.on_view(&view(&[1, 2, 4]), later, 0.5), [], "once");
+        assert_eq!(elections.on_view(&view(&[1, 2]), later, 0.5), [ElectionStep::Allow(false)]);
+    }
+
+    #[test]
+    fn a_follower_does_not_campaign_and_a_single_node_does_at_once() {
+        let now = Instant::now();
+        let mut elections = Elections::default();
+        let led = ElectionView { led: true, ..view(&[1, 2, 3]) };
+        assert_eq!(elections.on_view(&led, now, 0.0), [ElectionStep::Allow(true)]);
+        assert_eq!(elections.next(), None);
+        let alone = ElectionView { configs: vec![BTreeSet::from([1])], ..view(&[1]) };
+        let mut elections = Elections::default();
+        assert_eq!(
+            elections.on_view(&alone, now, 0.9),
+            [ElectionStep::Allow(true), ElectionStep::Elect]
+        );
+        let learner = ElectionView { me: 9, ..view(&[1, 2, 3, 9]) };
+        assert_eq!(Elections::default().on_view(&learner, now, 0.0), []);
+    }
+}

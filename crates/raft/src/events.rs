@@ -1,0 +1,346 @@
+//! The node's history of elections and other events. It is recorded where requests and answers
+//! pass, because openraft's metrics skip states. A bounded part of it stays in memory, and in files
+//! that outlive the process.
+
+use super::event_files::EventFiles;
+use super::types::{Cause, EventKind, NodeEvent};
+use rustchat_chat::limits;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::raft::{AskVote, VoteAnswer};
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+#[derive(Debug, Default)]
+pub(super) struct Events {
+    kept: Mutex<EventLog>,
+    files: Option<EventFiles>,
+}
+
+#[derive(Debug, Default)]
+struct EventLog {
+    /// Ordinary events, and separately the requests and answers of elections, which may be many and
+    /// must not push out the rest.
+    rings: [VecDeque<NodeEvent>; 2],
+    last_id: u64,
+    /// The newest term that this node campaigned for, and why.
+    campaign: Option<(u64, Cause)>,
+    /// The newest term in which this node asked for votes.
+    asked: u64,
+    started: BTreeMap<Cause, u64>,
+    refused: BTreeMap<Cause, u64>,
+}
+
+#[derive(Debug)]
+pub(super) struct EventBuilder {
+    event: NodeEvent,
+}
+
+impl EventBuilder {
+    /// An event in `term`, dated when it is recorded.
+    pub(super) fn new(term: u64, kind: EventKind) -> Self {
+        let event = NodeEvent {
+            id: 0,
+            at_ms: 0,
+            term,
+            kind,
+            peer: None,
+            granted: None,
+            cause: None,
+            took: None,
+            text: String::new(),
+            same_leader: false,
+        };
+        Self { event }
+    }
+
+    /// Sets the node ID of the other server.
+    pub(super) const fn peer(mut self, node_id: u32) -> Self {
+        self.event.peer = Some(node_id);
+        self
+    }
+
+    pub(super) const fn granted(mut self, granted: bool) -> Self {
+        self.event.granted = Some(granted);
+        self
+    }
+
+    pub(super) const fn cause(mut self, cause: Option<Cause>) -> Self {
+        self.event.cause = cause;
+        self
+    }
+
+    pub(super) const fn took(mut self, took: Option<Duration>) -> Self {
+        self.event.took = took;
+        self
+    }
+
+    /// Marks the event as the return of the same leader after a silence.
+    pub(super) const fn same_leader(mut self) -> Self {
+        self.event.same_leader = true;
+        self
+    }
+
+    /// Whether the event announces a new leader.
+    pub(super) const fn is_new_leader(&self) -> bool {
+        matches!(self.event.kind, EventKind::Elected | EventKind::NewLeader)
+    }
+
+    pub(super) fn text(mut self, text: impl Into<String>) -> Self {
+        self.event.text = text.into();
+        self
+    }
+}
+
+impl Events {
+    /// Loads the history in `dir` and continues it there. Without `dir` it stays in memory only.
+    pub(super) fn new(dir: Option<&Path>) -> Self {
+        let Some(dir) = dir else { return Self::default() };
+        let mut kept = EventLog::default();
+        for event in EventFiles::read(dir, now_ms()) {
+            kept.last_id = kept.last_id.max(event.id);
+            kept.push(event);
+        }
+        Self { kept: Mutex::new(kept), files: EventFiles::open(dir) }
+    }
+
+    /// Records an event that happens now. Drops the oldest one if there is no room.
+    pub(super) fn note(&self, note: EventBuilder) {
+        self.add(&mut self.kept(), note);
+    }
+
+    fn add(&self, kept: &mut EventLog, note: EventBuilder) {
+        let event = kept.dated(note);
+        if let Some(files) = &self.files {
+            files.write(&event);
+        }
+        kept.push(event);
+    }
+
+    /// Waits until all recorded events are written to disk, up to a timeout.
+    pub(super) async fn written(&self) {
+        if let Some(files) = &self.files {
+            files.written().await;
+        }
+    }
+
+    /// Records that this node campaigns for `term`: once per term until there is a leader, with the
+    /// first cause that is reported.
+    pub(super) fn campaign(&self, term: u64, cause: Cause, text: &str) {
+        let mut kept = self.kept();
+        if kept.campaign.is_none_or(|(last, _)| last < term) {
+            kept.campaign = Some((term, cause));
+            self.add(
+                &mut kept,
+                EventBuilder::new(term, EventKind::Timeout).cause(Some(cause)).text(text),
+            );
+        }
+    }
+
+    /// Why this node campaigned for `term`; `None` if it did not.
+    pub(super) fn campaigned(&self, term: u64) -> Option<Cause> {
+        self.kept().campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause)
+    }
+
+    /// Ends the campaign, because there is a leader. The next campaign is a new event, whatever its
+    /// term.
+    pub(super) fn end_campaign(&self) {
+        self.kept().campaign = None;
+    }
+
+    /// Counts an election, once per term: this node asks for votes, or has won as the only voter.
+    pub(super) fn asks_for_votes(&self, term: u64) {
+        let mut kept = self.kept();
+        if kept.asked < term {
+            kept.asked = term;
+            let cause = kept.campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause);
+            *kept.started.entry(cause.unwrap_or(Cause::Timeout)).or_default() += 1;
+        }
+    }
+
+    /// Counts a pre-vote that was refused to this node.
+    pub(super) fn refused(&self, cause: Cause) {
+        *self.kept().refused.entry(cause).or_default() += 1;
+    }
+
+    /// Elections started and pre-votes refused, by cause.
+    pub(super) fn counts(&self) -> (BTreeMap<Cause, u64>, BTreeMap<Cause, u64>) {
+        let kept = self.kept();
+        (kept.started.clone(), kept.refused.clone())
+    }
+
+    /// All events, oldest first.
+    pub(super) fn all(&self) -> Vec<NodeEvent> {
+        let mut all: Vec<_> = self.kept().rings.iter().flatten().cloned().collect();
+        all.sort_by_key(|event| event.id);
+        all
+    }
+
+    /// A page of the events after the one with this ID, oldest first. 0 returns the newest page.
+    pub(super) fn after(&self, id: u64) -> Vec<NodeEvent> {
+        let mut all = self.all();
+        let first = match id {
+            0 => all.len().saturating_sub(limits::EVENTS_PAGE),
+            id => all.partition_point(|event| event.id <= id),
+        };
+        all.drain(..first);
+        all.truncate(limits::EVENTS_PAGE);
+        all
+    }
+
+    fn kept(&self) -> MutexGuard<'_, EventLog> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl EventLog {
+    fn dated(&mut self, note: EventBuilder) -> NodeEvent {
+        let at_ms = now_ms();
+        // Taken from the clock, so that IDs rise across restarts; this allows a thousand per
+        // millisecond.
+        self.last_id = (at_ms * 1000).max(self.last_id + 1);
+        let event = NodeEvent { id: self.last_id, at_ms, ..note.event };
+        let NodeEvent { term, kind, peer, cause, took, text, .. } = &event;
+        let cause = cause.map(Cause::code);
+        let took_s = took.map(|took| took.as_secs_f64());
+        if kind.is_detail() {
+            tracing::debug!(term, ?kind, peer, cause, took_s, "{text}");
+        } else {
+            tracing::info!(term, ?kind, peer, cause, took_s, "{text}");
+        }
+        event
+    }
+
+    fn push(&mut self, event: NodeEvent) {
+        let ring = &mut self.rings[usize::from(event.kind.is_detail())];
+        if ring.len() >= limits::EVENTS {
+            ring.pop_front();
+        }
+        ring.push_back(event);
+    }
+}
+
+/// Why a vote was refused, as far as the answer shows; `None` if it was granted.
+pub(super) fn refusal_cause(ask: &AskVote, answer: &VoteAnswer) -> Option<Cause> {
+    if answer.granted {
+        None
+    } else if answer.last > ask.last {
+        Some(Cause::LogBehind)
+    } else if answer.vote.term > ask.vote.term {
+        Some(Cause::TermBehind)
+    } else if answer.vote.committed {
+        Some(Cause::LeaderAlive)
+    } else if answer.vote.term == ask.vote.term && answer.vote.node != ask.vote.node {
+        Some(Cause::AlreadyVoted)
+    } else {
+        Some(Cause::Refused)
+    }
+}
+
+/// Describes a refusal in words.
+pub(super) const fn refusal_text(refusal: Option<Cause>) -> &'static str {
+    match refusal {
+        None => "granted",
+        Some(Cause::LogBehind) => "refused: the candidate's log is behind",
+        Some(Cause::TermBehind) => "refused: the candidate's term is behind",
+        Some(Cause::LeaderAlive) => "refused: a leader is alive",
+        Some(Cause::AlreadyVoted) => "refused: voted for another in this term",
+        Some(_) => "refused",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_wire::record::{LogId, Vote};
+
+    #[test]
+    fn the_ring_is_bounded_and_keeps_the_newest() {
+        let events = Events::default();
+        events.note(EventBuilder::new(0, EventKind::Elected));
+        let last = 2 * limits::EVENTS as u64;
+        for term in 1..=last {
+            events.note(EventBuilder::new(term, EventKind::PreVoted));
+        }
+        let all = events.all();
+        assert_eq!(all.len(), limits::EVENTS + 1);
+        assert_eq!(all[0].kind, EventKind::Elected, "details evict only details");
+        assert_eq!(all.last().map(|e| e.term), Some(last));
+        assert!(all.iter().zip(&all[1..]).all(|(a, b)| a.id < b.id), "ids rise");
+    }
+
+    #[test]
+    fn events_are_returned_in_pages_and_the_newest_by_default() {
+        let events = Events::default();
+        for term in 0..3 * limits::EVENTS_PAGE as u64 / 2 {
+            events.note(EventBuilder::new(term, EventKind::Timeout));
+        }
+        let all = events.all();
+        let newest = events.after(0);
+        assert_eq!(newest, all[all.len() - limits::EVENTS_PAGE..]);
+        let mut told = events.after(1);
+        while let Some(last) = events.after(told[told.len() - 1].id).last() {
+            let page = events.after(told[told.len() - 1].id);
+            assert_eq!(page.last(), Some(last));
+            told.extend(page);
+        }
+        assert_eq!(told, all);
+    }
+
+    #[tokio::test]
+    async fn the_history_outlives_the_process() {
+        let dir = tempfile::tempdir().unwrap();
+        let events = Events::new(Some(dir.path()));
+        for kind in EventKind::ALL {
+            let note =
+                EventBuilder::new(7, kind).peer(2).granted(true).cause(Some(Cause::Transfer));
+            let note = note.took(Some(Duration::from_millis(1600))).same_leader();
+            events.note(note.text("it \"said\"\nso"));
+        }
+        events.written().await;
+        let before = events.all();
+        drop(events);
+        let events = Events::new(Some(dir.path()));
+        assert_eq!(events.all(), before);
+        events.note(EventBuilder::new(8, EventKind::Started));
+        assert!(events.all().last().unwrap().id > before.last().unwrap().id);
+    }
+
+    #[test]
+    fn a_campaign_is_recorded_once_and_counted_once() {
+        let events = Events::default();
+        events.campaign(5, Cause::ConnectionLost, "");
+        events.campaign(5, Cause::Timeout, "");
+        events.asks_for_votes(5);
+        events.asks_for_votes(5);
+        events.asks_for_votes(6);
+        assert_eq!(events.campaigned(5), Some(Cause::ConnectionLost));
+        let (started, _) = events.counts();
+        assert_eq!(started, BTreeMap::from([(Cause::ConnectionLost, 1), (Cause::Timeout, 1)]));
+        assert_eq!(events.all().len(), 1);
+        // That election failed. When a later leader is lost, a campaign for the same term is a new
+        // event.
+        events.end_campaign();
+        events.campaign(5, Cause::Timeout, "");
+        assert_eq!(events.all().len(), 2);
+    }
+
+    #[test]
+    fn a_refusal_says_why() {
+        let vote = |term, node, committed| Vote { term, node, committed };
+        let id = |index| Some(LogId { term: 1, index });
+        let ask = AskVote { vote: vote(3, 1, false), last: id(5), transfer: false };
+        let answer = |vote, last| VoteAnswer { vote, granted: false, last };
+        let cases = [
+            (answer(vote(2, 2, false), id(6)), Cause::LogBehind),
+            (answer(vote(4, 2, false), id(5)), Cause::TermBehind),
+            (answer(vote(2, 2, true), id(5)), Cause::LeaderAlive),
+            (answer(vote(3, 2, false), id(5)), Cause::AlreadyVoted),
+        ];
+        for (answer, cause) in cases {
+            assert_eq!(refusal_cause(&ask, &answer), Some(cause));
+        }
+        assert!(refusal_text(Some(Cause::LogBehind)).contains("log is behind"));
+    }
+}

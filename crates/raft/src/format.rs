@@ -1,0 +1,100 @@
+//! Chooses the format of the replicated state. A new cluster begins with the highest one that its
+//! founders know. Later it rises once every member knows a higher one. Servers of different
+//! versions can therefore work together during an upgrade, and one of them can go back to its old
+//! version until then.
+
+use super::Machine;
+use super::batching::Proposals;
+use super::context::{Leader, NodeContext, node_id_of};
+use bytes::Bytes;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How often the leader checks whether all members know a higher format.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The log items that raise the state to each format that this program knows. Format 1 has none:
+/// every state begins with it, and version 0.1.0 would stop at such an item.
+#[derive(Clone, Debug)]
+pub(super) struct FormatItems(BTreeMap<u32, Bytes>);
+
+impl FormatItems {
+    pub(super) fn new(machine: &dyn Machine, highest: u32) -> Self {
+        Self((2..=highest).map(|format| (format, machine.format_item(format))).collect())
+    }
+
+    pub(super) fn get(&self, format: u32) -> Option<Bytes> {
+        self.0.get(&format).cloned()
+    }
+}
+
+/// The highest format that this node and the connected members know, learners too.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct CommonFormat {
+    pub format: u32,
+    pub all_connected: bool,
+}
+
+impl CommonFormat {
+    /// `None` while the node has no membership or no connections.
+    pub(super) fn of(ctx: &NodeContext) -> Option<Self> {
+        let membership = ctx.membership()?;
+        let peers = ctx.mesh()?.peers();
+        let peers = peers.borrow();
+        let mut common = Self { format: ctx.config.format, all_connected: true };
+        for (id, _) in membership.nodes().filter(|(id, _)| **id != ctx.raft_id()) {
+            match peers.get(&node_id_of(*id)).filter(|hello| hello.raft_id == *id) {
+                // Version 0.1.0 reports no format.
+                Some(hello) => common.format = common.format.min(hello.format.max(1)),
+                None => common.all_connected = false,
+            }
+        }
+        Some(common)
+    }
+}
+
+/// The format that the state is about to be raised to: all members are connected and know it.
+pub(super) fn upcoming(ctx: &NodeContext) -> Option<u32> {
+    let current = ctx.applied.facts().format;
+    if current >= ctx.config.format {
+        return None;
+    }
+    let common = CommonFormat::of(ctx)?;
+    (common.all_connected && common.format > current).then_some(common.format)
+}
+
+/// Runs until the state has the highest format that this program knows.
+pub(super) async fn raise(ctx: Arc<NodeContext>, items: FormatItems, submit: Proposals) {
+    // The term in which the format was proposed.
+    let mut proposed_in = None;
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let facts = ctx.applied.facts();
+        let term = ctx.applied.last().map(|id| id.term);
+        if facts.format >= ctx.config.format {
+            ctx.set_next_format(0);
+            return;
+        }
+        let leads = ctx.leader() == Leader::ThisNode && facts.identity.is_some();
+        let (true, Some(format)) = (leads, upcoming(&ctx)) else {
+            // The proposal is lost if a later term has begun without it.
+            if proposed_in.is_none() || term > proposed_in {
+                ctx.set_next_format(0);
+                proposed_in = None;
+            }
+            continue;
+        };
+        if ctx.needed_format() < format {
+            // From now on, servers that do not know the format are refused. The next round checks
+            // the members again, since one may have just been admitted.
+            ctx.set_next_format(format);
+            if let Some(mesh) = ctx.mesh() {
+                mesh.recheck();
+            }
+        } else if items.get(format).is_some_and(|item| submit.submit(item, 1).is_ok()) {
+            tracing::info!(format, "all servers know the new format of the data");
+            proposed_in = term;
+        }
+    }
+}

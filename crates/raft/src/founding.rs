@@ -1,0 +1,95 @@
+//! Proposes the first entries of a new cluster, which give it its ID and its format, and saves the
+//! ID once it is known.
+
+use super::Machine;
+use super::batching::Proposals;
+use super::context::{Leader, NodeContext};
+use super::format::{CommonFormat, FormatItems};
+use super::types::StopReason;
+use bytes::Bytes;
+use rustchat_chat::ids::ClusterId;
+use rustchat_store::Identity;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// How often the node checks whether the cluster is founded, or can be.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How long the first leader waits for servers that were started with it. One that comes later must
+/// know the format that the others chose.
+const FOUNDERS_WAIT: Duration = Duration::from_secs(3);
+
+/// The items that found a cluster.
+#[derive(Debug)]
+pub(super) struct Founding {
+    first: Bytes,
+    formats: FormatItems,
+    further: Vec<Bytes>,
+}
+
+impl Founding {
+    pub(super) fn new(machine: &dyn Machine, formats: FormatItems) -> Self {
+        Self { first: machine.founding_item(), formats, further: machine.first_items() }
+    }
+
+    /// Proposes the items once this node leads a cluster without an ID. Ends when the ID is known.
+    pub(super) async fn run(self, ctx: Arc<NodeContext>, submit: Proposals) {
+        let started = Instant::now();
+        let mut proposed_in = None;
+        loop {
+            // Read before the identity: a leader that has applied an entry of its own term has
+            // applied all earlier ones, so a cluster that exists is never founded again.
+            let term = ctx.applied.last().map(|id| id.term);
+            if let Some((cluster, generation)) = ctx.applied.facts().identity {
+                return adopt(&ctx, cluster, generation).await;
+            }
+            let is_current = term == ctx.store.vote().map(|vote| vote.term);
+            let is_due = ctx.leader() == Leader::ThisNode && is_current && proposed_in != term;
+            if is_due
+                && let Some(common) = CommonFormat::of(&ctx)
+                && (knows_all_members(&ctx, common) || started.elapsed() >= FOUNDERS_WAIT)
+                // If the queue is full, the items are proposed again in the next round.
+                && self.items(common.format).all(|item| submit.submit(item, 1).is_ok())
+            {
+                proposed_in = term;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn items(&self, format: u32) -> impl Iterator<Item = Bytes> {
+        let first = std::iter::once(self.first.clone());
+        first.chain(self.formats.get(format)).chain(self.further.iter().cloned())
+    }
+}
+
+/// Whether all members are connected, and the log has recorded their data directories.
+fn knows_all_members(ctx: &NodeContext, common: CommonFormat) -> bool {
+    let Some(membership) = ctx.membership() else { return false };
+    common.all_connected && membership.nodes().all(|(_, node)| node.incarnation.is_some())
+}
+
+/// Saves the cluster's ID, and rechecks the connected servers against it. A node that belongs to
+/// another cluster stops.
+async fn adopt(ctx: &NodeContext, cluster: ClusterId, generation: u64) {
+    let stored = ctx.store.identity();
+    let expected = stored.cluster.or(ctx.config.cluster).unwrap_or(cluster);
+    if expected != cluster {
+        let text = format!(
+            "the other servers belong to cluster {cluster}, but this server to {expected}: \
+             compare `cluster_id` in nodes.conf, and the data directories"
+        );
+        ctx.stop.stop(StopReason::NotOurs(text));
+        return;
+    }
+    if let Some(mesh) = ctx.mesh() {
+        mesh.recheck();
+    }
+    // The applied state may still be in an earlier generation than the one that a recovery began.
+    let generation = generation.max(stored.generation);
+    let identity = Identity { cluster: Some(cluster), generation, ..stored };
+    if stored != identity
+        && let Err(error) = ctx.store.save_identity(identity).await
+    {
+        drop(ctx.stop.stop_for_store(error));
+    }
+}

@@ -1,0 +1,235 @@
+//! Builds this node's hello, and decides which servers it refuses: those whose data directory was
+//! emptied, copied or rolled back. Also decides when live connections are checked again.
+
+use super::addresses;
+use super::bootstrap;
+use super::context::{Leader, NodeContext, node_id_of};
+use super::peers::{Accept, HelloStage, MakeHello};
+use super::types::StopReason;
+use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_chat::ids::ClusterId;
+use rustchat_store::Store;
+use rustchat_wire as wire;
+use rustchat_wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT, REQUESTS};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// A server that was removed from the cluster is told so for this long.
+const REMOVED_NOTICE_TIME: Duration = Duration::from_secs(60);
+
+/// Whether nothing was ever stored here.
+pub(super) fn pristine(store: &dyn Store) -> bool {
+    store.bounds().last.is_none() && store.vote().is_none() && store.checkpoint().applied.is_none()
+}
+
+/// Returns the function that makes the hello for a node ID.
+pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
+    let ctx = Arc::clone(ctx);
+    let digest = bootstrap::digest(&ctx.config);
+    Arc::new(move |to_node_id| {
+        let config = &ctx.config;
+        let (cluster, generation) = generation(&ctx);
+        let address = ctx.own_address().unwrap_or_default();
+        PeerHello {
+            min: wire::PEER_VERSION,
+            max: wire::PEER_VERSION,
+            features: PRESENCE | REQUESTS,
+            format: config.format,
+            // A node whose data is in doubt sends no cluster ID, since the data may belong to
+            // another cluster. The others then check only the rest of the hello.
+            cluster: cluster.filter(|_| !ctx.is_doubted()),
+            generation,
+            node_id: config.node_id,
+            raft_id: ctx.raft_id(),
+            incarnation: config.incarnation,
+            membership_digest: digest.clone(),
+            pristine: pristine(ctx.store.as_ref()),
+            cluster_name: config.cluster_name.clone(),
+            to_node_id,
+            acknowledged: ctx.acknowledged_by(to_node_id),
+            rejoin: ctx.asks_admission(),
+            refusal: None,
+            address,
+        }
+    })
+}
+
+/// The cluster's ID and generation; 0 if no generation is known.
+fn generation(ctx: &NodeContext) -> (Option<ClusterId>, u64) {
+    let stored = ctx.store.identity();
+    match ctx.applied.facts().identity {
+        // The saved generation may be ahead of the applied state: after a recovery, and while the
+        // log of a recovered cluster is replayed from the beginning.
+        Some((cluster, generation)) => (Some(cluster), generation.max(stored.generation)),
+        None => (stored.cluster.or(ctx.config.cluster), stored.generation),
+    }
+}
+
+/// Returns the function that decides whether to refuse a server.
+pub(super) fn accept(ctx: &Arc<NodeContext>) -> Accept {
+    let ctx = Arc::clone(ctx);
+    Arc::new(move |theirs, when| {
+        knows_format(&ctx, theirs)?;
+        if theirs.rejoin {
+            return Ok(());
+        }
+        check_generation(&ctx, theirs)?;
+        is_member(&ctx, theirs)?;
+        match when {
+            HelloStage::Connecting => lost_entries(&ctx, theirs),
+            // The acknowledged entries were there when the connection was made. While a snapshot
+            // replaces this node's log, the log may end earlier for a moment.
+            HelloStage::Connected => Ok(()),
+        }
+    })
+}
+
+/// Checks that the other server knows the format of the state. Otherwise its state would diverge
+/// from that of the cluster.
+fn knows_format(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
+    let needed = ctx.needed_format();
+    if theirs.format.max(1) >= needed {
+        return Ok(());
+    }
+    Err(format!(
+        "server {} runs a version that is too old: the cluster's data has format {needed}, and it \
+         knows formats up to {}. Install version {} there",
+        theirs.node_id,
+        theirs.format.max(1),
+        env!("CARGO_PKG_VERSION")
+    )
+    .into())
+}
+
+/// Checks that both servers are of the same generation of the cluster. Servers of an earlier
+/// generation were left behind by a recovery. They stop, because two of them could still form a
+/// majority.
+fn check_generation(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
+    let (cluster, generation) = generation(ctx);
+    let node_id = theirs.node_id;
+    let known = generation != 0 && theirs.generation != 0;
+    if !known || cluster != theirs.cluster || generation == theirs.generation {
+        return Ok(());
+    }
+    if generation > theirs.generation {
+        return Err(HelloRefusal::stale_data(format!(
+            "generation_mismatch: server {node_id} is of generation {} of the cluster, which was \
+             recovered without it and is in generation {generation}: {REJOIN_HINT}",
+            theirs.generation
+        )));
+    }
+    let text = format!(
+        "generation_mismatch: this server is of generation {generation} of the cluster, which was \
+             recovered without it: server {node_id} is of generation {}. {REJOIN_HINT}",
+        theirs.generation
+    );
+    ctx.stop.stop(StopReason::Refused(text));
+    Err(format!("this server is of generation {generation} of the cluster, and stops").into())
+}
+
+/// Checks the other server's data directory against the membership in the log.
+fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
+    let Some(membership) = ctx.membership() else { return Ok(()) };
+    let node_id = theirs.node_id;
+    if let Some(member) = membership.get_node(&theirs.raft_id) {
+        // Until the membership records an incarnation, the first one that was seen is expected.
+        return match member.incarnation.or_else(|| ctx.seen_peers(theirs.raft_id)) {
+            Some(known) if known != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
+                "the data directory of server {node_id} is not the one that it joined the cluster \
+                 with: {REJOIN_HINT}"
+            ))),
+            _ => Ok(()),
+        };
+    }
+    // An uncommitted membership may still be undone, and no server should stop because of it.
+    if !ctx.membership_is_committed() {
+        return Ok(());
+    }
+    let newer = |(id, _): (&u64, _)| node_id_of(*id) == node_id && *id > theirs.raft_id;
+    if membership.nodes().any(newer) {
+        return Err(HelloRefusal::stale_data(format!(
+            "server {node_id} was replaced by a newer data directory than this one: {REJOIN_HINT}"
+        )));
+    }
+    // Only the leader refuses here: followers may not know of a newly added member yet.
+    if ctx.leader() == Leader::ThisNode && Instant::now() >= ctx.removed_peer_deadline() {
+        return Err(HelloRefusal::stale_data(format!(
+            "server {node_id} is no longer a member; to add it again, {REJOIN_HINT}"
+        )));
+    }
+    Ok(())
+}
+
+/// Rechecks live connections whenever the membership changes, and remembers the data directories of
+/// the servers that connect, for as long as the node runs. `Founding::run` rechecks
+/// them once the cluster's ID is known.
+pub(super) async fn review(ctx: Arc<NodeContext>) {
+    let Some(mesh) = ctx.mesh() else { return };
+    let Some(raft) = ctx.wait_for_raft().await else { return };
+    let mut peers = mesh.peers();
+    let mut metrics = raft.server_metrics();
+    let mut before = None;
+    let mut judged = true;
+    let mut forget = None;
+    let own = ctx.config.node_id;
+    let others = || ctx.nodes().into_iter().filter(|node| node.node_id != own).collect::<Vec<_>>();
+    let mut known = others();
+    let mut logged = BTreeSet::new();
+    loop {
+        // Peers are remembered only once there is a membership. Before that a server has
+        // acknowledged nothing, and may come back with another data directory.
+        let membership = *metrics.borrow_watched().membership_config.log_id();
+        if membership.is_some() {
+            ctx.note_peers(peers.borrow_and_update().values());
+            addresses::log_differences(&mut logged, ctx.address_warnings());
+        }
+        if membership != before {
+            before = membership;
+            ctx.note_membership();
+            judged = false;
+            // Removed servers stay in the list for a while, so that they learn of their removal
+            // when they connect.
+            let now = others();
+            known.retain(|old| now.iter().all(|node| node.node_id != old.node_id));
+            known.extend(now);
+            mesh.set_nodes(known.clone());
+            forget = Some(Instant::now() + REMOVED_NOTICE_TIME);
+            mesh.recheck();
+        }
+        tokio::select! {
+            changed = peers.changed() => if changed.is_err() { return },
+            changed = metrics.changed() => if changed.is_err() { return },
+            () = tokio::time::sleep_until(ctx.removed_peer_deadline().into()), if !judged => {
+                judged = true;
+                mesh.recheck();
+            }
+            () = tokio::time::sleep_until(forget.unwrap_or_else(Instant::now).into()),
+                if forget.is_some() =>
+            {
+                forget = None;
+                known = others();
+                mesh.set_nodes(known.clone());
+            }
+        }
+    }
+}
+
+/// Refuses if the other server remembers that this node acknowledged more entries than it has.
+fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
+    let last = ctx.store.bounds().last.map_or(0, |id| id.index);
+    if theirs.acknowledged <= last || ctx.asks_admission() {
+        return Ok(());
+    }
+    if !ctx.store.holds() {
+        // Another process may own the data by now, and have acknowledged those entries.
+        return Err("another process may have taken over this server's data".into());
+    }
+    let text = format!(
+        "this server had acknowledged log entry {} to server {}, but its data directory ends at \
+         {last}, so it was rolled back: {REJOIN_HINT}",
+        theirs.acknowledged, theirs.node_id
+    );
+    ctx.stop.stop(StopReason::Refused(text));
+    Err("the data directory of this server was rolled back".into())
+}

@@ -1,0 +1,307 @@
+//! The life cycle of a node: it waits until its cluster is founded or admits it, runs openraft, and
+//! stops when it cannot continue.
+
+use super::bootstrap::{self, Founders};
+use super::context::{LEASE, NodeContext, Raft};
+use super::election::{ElectionStep, ElectionView, Elections};
+use super::handshake;
+use super::log_storage::LogStorage;
+use super::network::Network;
+use super::peers::{Handler, Mesh, MeshConfig};
+use super::state_machine::StateMachine;
+use super::types::{StartError, StopReason};
+use bytes::Bytes;
+use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::{Config, ServerState, SnapshotPolicy, StepDownPolicy};
+use rustchat_store::{Identity, StoreError};
+use rustchat_wire::peer::MessageKind;
+use rustchat_wire::raft::{self, AdmitAnswer, Member, Payload};
+use rustchat_wire::record::{LogEntry, LogId};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, oneshot};
+use tokio_util::sync::CancellationToken;
+
+/// Poll interval for conditions that have no watch channel.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// A drained node campaigns only after this time without a leader.
+const DRAINED_ELECTION_WAIT: Duration = Duration::from_secs(6);
+/// Deadline of one admission request.
+const ADMIT_TIME: Duration = Duration::from_secs(6);
+
+/// openraft's settings. Times are in milliseconds.
+fn settings(name: &str) -> Config {
+    Config {
+        cluster_name: name.to_owned(),
+        // openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
+        heartbeat_interval: 493,
+        heartbeat_min_interval: Some(0),
+        election_timeout_min: 750,
+        election_timeout_max: 1500,
+        enable_pre_vote: Some(true),
+        // `election` enables elections when a majority is connected.
+        enable_elect: false,
+        enable_leader_restore: Some(false),
+        allow_log_reversion: Some(false),
+        quorum_loss_probe_interval: Some(3000),
+        install_snapshot_timeout: 60_000,
+        // `compaction` triggers snapshots, by the size of the log.
+        snapshot_policy: SnapshotPolicy::Never,
+        max_in_snapshot_log_to_keep: u64::MAX,
+        max_payload_entries: 256,
+        api_channel_size: Some(4096),
+        broadcast_submitted_on_append: Some(true),
+        removed_leader_step_down: StepDownPolicy::After(1500),
+        backoff: "100ms 200ms ..1s".to_owned(),
+        ..Config::default()
+    }
+}
+
+/// Starts the connections to the other servers.
+///
+/// # Errors
+/// The address cannot be listened on.
+pub(super) fn connect(
+    ctx: &Arc<NodeContext>,
+    handler: &Arc<dyn Handler>,
+    token: CancellationToken,
+) -> Result<Mesh, StartError> {
+    let config = MeshConfig {
+        node_id: ctx.config.node_id,
+        nodes: ctx.config.nodes.clone(),
+        listen: ctx.config.listen,
+        names: ctx.names.clone(),
+        peers: ctx.config.peers.clone(),
+    };
+    let hello = handshake::hello(ctx);
+    let accept = handshake::accept(ctx);
+    let mesh = Mesh::start(config, hello, accept, Arc::clone(handler), token);
+    let mesh = mesh.map_err(StartError::Listen)?;
+    ctx.set_mesh(Some(mesh.clone()));
+    Ok(mesh)
+}
+
+/// Waits until there is a cluster to belong to. A node without data founds one with the others, or
+/// learns of an existing one. Returns at once if the node has data.
+///
+/// # Errors
+/// The store failed.
+pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Result<(), StoreError> {
+    let config = &ctx.config;
+    if !handshake::pristine(ctx.store.as_ref()) || !bootstrap::may_look_for_founders(config) {
+        return Ok(());
+    }
+    let Some(mesh) = ctx.mesh() else { return Ok(()) };
+    match config.founders {
+        Founders::Majority => {}
+        Founders::All => {
+            tracing::info!("the cluster is founded when all servers in nodes.conf are connected");
+        }
+        Founders::Nobody => tracing::warn!(
+            "the cluster exists, but this server has no data: no new cluster is founded. `rustchat \
+             serve --rejoin` fetches everything from the other servers; if none has any data, \
+             `rustchat serve --new` on all of them starts a new, empty cluster"
+        ),
+    }
+    let mut peers = mesh.peers();
+    loop {
+        let (found, exists) = {
+            let peers = peers.borrow_and_update();
+            (bootstrap::may_found(config, &peers), peers.values().any(|hello| !hello.pristine))
+        };
+        if found {
+            return found_cluster(ctx).await;
+        }
+        if exists {
+            return Ok(());
+        }
+        tokio::select! {
+            changed = peers.changed() => if changed.is_err() { return Ok(()) },
+            () = contacted.notified() => return Ok(()),
+        }
+    }
+}
+
+/// Writes the first membership, which is the same for every founder.
+async fn found_cluster(ctx: &NodeContext) -> Result<(), StoreError> {
+    tracing::info!("enough servers in nodes.conf are connected: the cluster is founded");
+    let payload = Payload::Membership(bootstrap::first_membership(&ctx.config)).encode();
+    let entry = LogEntry { id: LogId { term: 0, index: 0 }, payload };
+    let (reply_tx, reply_rx) = oneshot::channel();
+    let on_durable = Box::new(move |result| drop(reply_tx.send(result)));
+    ctx.store.append(vec![entry], on_durable).await?;
+    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
+}
+
+/// Asks the other servers until the leader admits this data directory under a new Raft ID.
+///
+/// # Errors
+/// The store failed.
+pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreError> {
+    let Some(mesh) = ctx.mesh() else { return Ok(()) };
+    let config = &ctx.config;
+    let own = config.nodes.iter().find(|node| node.node_id == config.node_id);
+    let Some(own) = own else { return Ok(()) };
+    let request = raft::encode_admit(&Member {
+        raft_id: 0,
+        node_id: own.node_id,
+        host: own.host.clone(),
+        peer: own.peer,
+        client: own.client,
+        incarnation: Some(config.incarnation),
+        held: false,
+    });
+    let mut peers = mesh.peers();
+    loop {
+        let hellos: Vec<_> = peers.borrow_and_update().values().cloned().collect();
+        for hello in hellos {
+            if let Some(id) = ask_admission(&mesh, hello.node_id, &request).await {
+                let cluster = hello.cluster;
+                let generation = hello.generation;
+                tracing::info!(id, generation, "admitted");
+                let stored = ctx.store.identity();
+                // Saved at once, because the state passes through earlier generations while it is
+                // replayed.
+                let cluster = stored.cluster.or(cluster);
+                let identity = Identity { raft_id: id, cluster, generation, ..stored };
+                ctx.store.save_identity(identity).await?;
+                ctx.admit(id);
+                return Ok(());
+            }
+        }
+        drop(tokio::time::timeout(10 * POLL_INTERVAL, peers.changed()).await);
+    }
+}
+
+async fn ask_admission(mesh: &Mesh, node_id: u32, request: &Bytes) -> Option<u64> {
+    let ask = |node_id| mesh.call(node_id, MessageKind::Admit, request.clone(), ADMIT_TIME);
+    let mut answer = AdmitAnswer::decode(ask(node_id).await.ok()?).ok()?;
+    if let AdmitAnswer::Leader(leader) = answer {
+        answer = AdmitAnswer::decode(ask(leader).await.ok()?).ok()?;
+    }
+    match answer {
+        AdmitAnswer::Admitted(id) => Some(id),
+        AdmitAnswer::Leader(_) => None,
+        AdmitAnswer::NotNow(why) => {
+            tracing::info!(seat = node_id, why, "not admitted yet");
+            None
+        }
+    }
+}
+
+/// Starts openraft.
+///
+/// # Errors
+/// Why openraft cannot start. If the store failed, `StopSignal` has the exact reason.
+pub(super) async fn start_raft(
+    ctx: &Arc<NodeContext>,
+    machine: StateMachine,
+) -> Result<(), String> {
+    let settings = settings(&ctx.config.cluster_name).validate().map_err(|e| e.to_string())?;
+    let store = Arc::clone(&ctx.store);
+    let log_size = Arc::clone(&ctx.log_size);
+    let log = LogStorage::new(store, log_size, ctx.stop.clone(), ctx.syncs.clone());
+    let network = Network::new(Arc::clone(ctx));
+    let raft = Raft::new(ctx.raft_id(), Arc::new(settings), network, log, machine).await;
+    ctx.set_raft(raft.map_err(|e| e.to_string())?);
+    Ok(())
+}
+
+/// Campaigns when a majority is connected and nobody leads, for as long as the node runs.
+pub(super) async fn campaign(ctx: Arc<NodeContext>) {
+    let Some(mesh) = ctx.mesh() else { return };
+    let Some(raft) = ctx.wait_for_raft().await else { return };
+    let mut peers = mesh.peers();
+    let mut elections = Elections::default();
+    loop {
+        let view = view(&ctx, raft);
+        for step in elections.on_view(&view, Instant::now(), rand::random()) {
+            match step {
+                ElectionStep::Allow(allowed) => raft.runtime_config().elect(allowed),
+                ElectionStep::Elect => {
+                    let term = raft.metrics().borrow_watched().current_term;
+                    let text = "there is no leader, and a majority is connected";
+                    ctx.events.campaign(term + 1, ctx.why_no_leader(), text);
+                    if raft.trigger().elect(true).await.is_err() {
+                        return;
+                    }
+                }
+            }
+        }
+        let poll_at = Instant::now() + POLL_INTERVAL;
+        let next = elections.next().map_or(poll_at, |next| next.min(poll_at));
+        tokio::select! {
+            changed = peers.changed() => {
+                // Replication to a server that has come back need not wait for its next retry.
+                if changed.is_err() || raft.trigger().reset_backoff([]).await.is_err() {
+                    return;
+                }
+                peers.mark_unchanged();
+            }
+            () = tokio::time::sleep_until(next.into()) => {}
+        }
+    }
+}
+
+/// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`.
+fn defers_elections(ctx: &NodeContext) -> bool {
+    ctx.draining() && ctx.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
+}
+
+fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let other = metrics.current_leader.is_some_and(|id| id != ctx.raft_id());
+    let heard = other && ctx.leader_silence().is_some_and(|age| age < LEASE);
+    let leads = metrics.state == ServerState::Leader;
+    let vote = (!metrics.vote.is_committed()).then(|| metrics.vote.leader_id());
+    ElectionView {
+        me: ctx.raft_id(),
+        configs: metrics.membership_config.get_joint_config().clone(),
+        live: ctx.live(),
+        led: heard || leads,
+        drained: !leads && defers_elections(ctx),
+        voted: vote.map(|id| (id.term, id.voted_for)),
+    }
+}
+
+/// Stops the node when another server refuses its data directory as stale.
+pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
+    let mut refusals = mesh.refusals();
+    loop {
+        let stale = refusals.borrow_and_update().iter().find_map(|(node_id, refusal)| {
+            let ours = !refusal.by_us && refusal.reason.stale_data;
+            ours.then(|| format!("server {node_id} refuses this server: {}", refusal.reason))
+        });
+        if let Some(text) = stale {
+            ctx.stop.stop(StopReason::Refused(text));
+            return;
+        }
+        if refusals.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Stops the node when openraft has ended on its own.
+pub(super) async fn watch_raft(ctx: Arc<NodeContext>) {
+    let Some(raft) = ctx.wait_for_raft().await else { return };
+    let mut metrics = raft.metrics();
+    loop {
+        let ended = metrics.borrow_watched().running_state.clone().err();
+        if let Some(error) = ended {
+            ctx.stop.stop(StopReason::Raft(format!("Raft has stopped: {error}")));
+            return;
+        }
+        if metrics.changed().await.is_err() {
+            ctx.stop.stop(StopReason::Raft("Raft has stopped".into()));
+            return;
+        }
+    }
+}
+
+/// Stops the node when its store reports that it cannot continue.
+pub(super) async fn watch_store(ctx: Arc<NodeContext>) {
+    let error = ctx.store.failed().await;
+    drop(ctx.stop.stop_for_store(error));
+}

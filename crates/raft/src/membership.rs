@@ -1,0 +1,313 @@
+//! Membership changes, which the leader makes one at a time. The leader records the incarnation of
+//! every member's data directory, admits a new directory as a learner under the next Raft ID of its
+//! node, and promotes that learner in place of its predecessor once it has caught up. Changes that
+//! administrators order run in the same task.
+
+use super::context::{Leader, NodeContext, Raft, node_id_of};
+use super::orders;
+use futures::FutureExt as _;
+use openraft::ChangeMembers;
+use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_chat::limits;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::raft::{AdmitAnswer, Member, OrderAnswer, Ordered};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+
+/// How often the leader checks the membership.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Deadline of a change. The change may still be committed later.
+pub(super) const CHANGE_TIME: Duration = Duration::from_secs(5);
+/// A learner that lacks at most this many entries has caught up.
+pub(super) const MAX_LAG: u64 = 64;
+
+/// Requests membership changes; cheap to clone.
+#[derive(Clone)]
+pub(super) struct MembershipRequests {
+    ask: mpsc::Sender<MembershipRequest>,
+}
+
+/// A request, and the channel for its answer.
+enum MembershipRequest {
+    Admit(Member, oneshot::Sender<AdmitAnswer>),
+    Order(Ordered, oneshot::Sender<OrderAnswer>),
+}
+
+/// The task that handles the requests.
+pub(super) struct MembershipTask {
+    ctx: Arc<NodeContext>,
+    asked: mpsc::Receiver<MembershipRequest>,
+}
+
+pub(super) fn membership_task(ctx: Arc<NodeContext>) -> (MembershipRequests, MembershipTask) {
+    let (ask, asked) = mpsc::channel(limits::NODES);
+    (MembershipRequests { ask }, MembershipTask { ctx, asked })
+}
+
+impl MembershipRequests {
+    /// Asks for the admission of a server.
+    pub(super) async fn ask(&self, member: Member) -> AdmitAnswer {
+        let (reply_tx, reply_rx) = oneshot::channel();
+        let busy = || AdmitAnswer::NotNow("the leader is busy".into());
+        if self.ask.try_send(MembershipRequest::Admit(member, reply_tx)).is_err() {
+            return busy();
+        }
+        reply_rx.await.unwrap_or_else(|_| busy())
+    }
+
+    /// Carries out an administrator's order, if this server leads.
+    pub(super) async fn order(&self, ordered: Ordered) -> OrderAnswer {
+        let (reply_tx, reply_rx) = oneshot::channel();
+        let busy = || OrderAnswer::NotNow("the leader is busy".into());
+        if self.ask.try_send(MembershipRequest::Order(ordered, reply_tx)).is_err() {
+            return busy();
+        }
+        reply_rx.await.unwrap_or_else(|_| OrderAnswer::Unknown("this server has stopped".into()))
+    }
+}
+
+impl MembershipTask {
+    /// Runs for as long as the node does.
+    pub(super) async fn run(mut self) {
+        let mut tick = tokio::time::interval(POLL_INTERVAL);
+        tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                asked = self.asked.recv() => {
+                    // A requester that no longer waits for its answer asks again.
+                    match asked {
+                        None => return,
+                        Some(MembershipRequest::Admit(member, reply_tx)) => {
+                            drop(reply_tx.send(self.admit(member).await));
+                        }
+                        Some(MembershipRequest::Order(ordered, reply_tx)) => {
+                            drop(reply_tx.send(orders::execute(&self.ctx, ordered).await));
+                        }
+                    }
+                }
+                _ = tick.tick() => self.maintain().await,
+            }
+        }
+    }
+
+    async fn admit(&self, member: Member) -> AdmitAnswer {
+        match self.ctx.leader() {
+            Leader::ThisNode => {}
+            Leader::Other(node_id) => return AdmitAnswer::Leader(node_id),
+            Leader::Electing | Leader::None => {
+                return AdmitAnswer::NotNow("there is no leader".into());
+            }
+        }
+        let (Some(raft), Some(membership)) = (self.ctx.raft(), self.ctx.membership()) else {
+            return AdmitAnswer::NotNow("this server is not running yet".into());
+        };
+        let members: BTreeMap<u64, Member> =
+            membership.nodes().map(|(id, node)| (*id, node.clone())).collect();
+        let node_id = member.node_id;
+        let configured = self.ctx.config.nodes.iter().any(|other| other.node_id == node_id);
+        if !configured && !members.keys().any(|id| node_id_of(*id) == node_id) {
+            return AdmitAnswer::NotNow(format!(
+                "server {node_id} is neither in nodes.conf nor a member: run `rustchat member add`"
+            ));
+        }
+        let node = Member { raft_id: 0, ..member.clone() };
+        let (id, change) = match next_id(&members, &member, now_ms()) {
+            NextId::Existing(id) => return AdmitAnswer::Admitted(id),
+            NextId::New { id, held } => {
+                let node = Member { held, ..node };
+                (id, raft.add_learner(id, node, false).boxed())
+            }
+            NextId::Reserved(id) => {
+                let nodes = BTreeMap::from([(id, Member { held: true, ..node })]);
+                (id, raft.change_membership(ChangeMembers::SetNodes(nodes), true).boxed())
+            }
+        };
+        match tokio::time::timeout(CHANGE_TIME, change).await {
+            Ok(Ok(_)) => AdmitAnswer::Admitted(id),
+            Ok(Err(error)) => {
+                tracing::debug!(%error, seat = node_id, "server {node_id} was not admitted");
+                AdmitAnswer::NotNow("the membership cannot change at this moment".into())
+            }
+            Err(_) => AdmitAnswer::NotNow("the membership change was not committed in time".into()),
+        }
+    }
+
+    async fn maintain(&self) {
+        if self.ctx.leader() != Leader::ThisNode {
+            return;
+        }
+        let Some(raft) = self.ctx.raft() else { return };
+        let Some((change, retain)) = self.due(raft) else { return };
+        tracing::debug!(%change, "changing the membership");
+        let changed = raft.change_membership(change, retain);
+        match tokio::time::timeout(CHANGE_TIME, changed).await {
+            Ok(Ok(_)) => {}
+            Ok(Err(error)) => tracing::warn!(%error, "the membership was not changed"),
+            Err(_) => tracing::warn!("the membership change was not committed in time"),
+        }
+    }
+
+    /// The next change that is due, if any, and whether voters that it removes stay as learners.
+    fn due(&self, raft: &Raft) -> Option<(ChangeMembers<u64, Member>, bool)> {
+        let metrics = raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let membership = &metrics.membership_config;
+        if membership.log_id() != metrics.committed_membership_config.log_id() {
+            return None;
+        }
+        let configs = membership.get_joint_config();
+        let voters = configs.last()?;
+        if configs.len() > 1 {
+            // A leader died between the two steps of a change: finish it.
+            return Some((ChangeMembers::ReplaceAllVoters(voters.clone()), false));
+        }
+        let unknown: BTreeMap<u64, Member> = membership
+            .nodes()
+            // A member that an administrator added gets its incarnation when its server is
+            // admitted.
+            .filter(|(_, node)| node.incarnation.is_none() && !node.held)
+            .filter_map(|(id, node)| {
+                let incarnation = Some(self.incarnation(*id)?);
+                Some((*id, Member { incarnation, ..node.clone() }))
+            })
+            .collect();
+        if !unknown.is_empty() {
+            return Some((ChangeMembers::SetNodes(unknown), true));
+        }
+        let last = metrics.last_log_index.unwrap_or_default();
+        let matched = metrics.replication.as_ref()?;
+        let ready = |id: &u64| {
+            let index = matched.get(id).copied().flatten().map(|id| id.index);
+            index.is_some_and(|index| index + MAX_LAG >= last)
+        };
+        let learners = || membership.nodes().filter(|(id, _)| !voters.contains(id));
+        let replaced = replaced(voters, &learners().map(|(id, _)| *id).collect());
+        if !replaced.is_empty() {
+            return Some((ChangeMembers::RemoveNodes(replaced), true));
+        }
+        let learners = learners().filter(|(_, node)| !node.held).map(|(id, _)| *id);
+        let voters = promoted(voters, learners.filter(ready))?;
+        Some((ChangeMembers::ReplaceAllVoters(voters), false))
+    }
+
+    fn incarnation(&self, id: u64) -> Option<[u8; 16]> {
+        if id == self.ctx.raft_id() {
+            return Some(self.ctx.config.incarnation);
+        }
+        let mesh = self.ctx.mesh()?;
+        let peers = mesh.peers();
+        let peers = peers.borrow();
+        let hello = peers.get(&node_id_of(id))?;
+        (hello.raft_id == id && !hello.rejoin).then_some(hello.incarnation)
+    }
+}
+
+/// The Raft ID for a data directory.
+#[derive(Debug, PartialEq, Eq)]
+enum NextId {
+    /// The directory was admitted before.
+    Existing(u64),
+    /// An administrator added this member, and no server has used it yet.
+    Reserved(u64),
+    /// The next unused Raft ID of this node. `held`: it stays a learner until an administrator
+    /// promotes it.
+    New { id: u64, held: bool },
+}
+
+fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId {
+    let with_node_id = || members.iter().filter(|(id, _)| node_id_of(**id) == new.node_id);
+    let same = |node: &Member| new.incarnation.is_some() && node.incarnation == new.incarnation;
+    if let Some((id, _)) = with_node_id().find(|(_, node)| same(node)) {
+        return NextId::Existing(*id);
+    }
+    match with_node_id().max_by_key(|(id, _)| **id) {
+        Some((id, node)) if node.held && node.incarnation.is_none() => NextId::Reserved(*id),
+        Some((id, node)) => NextId::New { id: id + 1000, held: node.held },
+        None => {
+            let id = u64::from(new.node_id) + 1000 * generation(members, now_ms);
+            NextId::New { id, held: false }
+        }
+    }
+}
+
+/// The factor g of a Raft ID (node ID + 1000 · g) for a node ID without members. It may have had
+/// some, and Raft IDs must never be reused, but the log does not remember removed members. So g is
+/// the UNIX time in milliseconds, which `--rejoin`, counting up by one, never reaches. It is also
+/// higher than the g of every member.
+pub(super) fn generation(members: &BTreeMap<u64, Member>, now_ms: u64) -> u64 {
+    let newest = members.keys().map(|id| id / 1000).max().unwrap_or(0);
+    now_ms.max(newest + 1)
+}
+
+/// The voters after the first learner in `ready` that may vote has replaced its predecessors.
+fn promoted(voters: &BTreeSet<u64>, mut ready: impl Iterator<Item = u64>) -> Option<BTreeSet<u64>> {
+    let newer = |id: &u64| voters.iter().all(|v| node_id_of(*v) != node_id_of(*id) || v < id);
+    let id = ready.find(newer)?;
+    let stay = voters.iter().copied().filter(|v| node_id_of(*v) != node_id_of(id));
+    Some(stay.chain([id]).collect())
+}
+
+/// Learners that were replaced by a newer voter with the same node ID, and never come back. A
+/// learner without such a voter stays, so that its Raft ID is not reused.
+fn replaced(voters: &BTreeSet<u64>, learners: &BTreeSet<u64>) -> BTreeSet<u64> {
+    let newer = |id: &u64| voters.iter().any(|v| node_id_of(*v) == node_id_of(*id) && v > id);
+    learners.iter().copied().filter(newer).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: u64 = 1_800_000_000_000;
+
+    fn member(raft_id: u64, incarnation: u8) -> (u64, Member) {
+        let incarnation = Some([incarnation; 16]);
+        (
+            raft_id,
+            Member { raft_id, node_id: node_id_of(raft_id), incarnation, ..Member::default() },
+        )
+    }
+
+    #[test]
+    fn a_replacement_server_gets_the_next_raft_id_and_keeps_it() {
+        let members = BTreeMap::from([member(1, 1), member(2, 2), member(1002, 3)]);
+        let next = |node_id, incarnation| next_id(&members, &member(node_id, incarnation).1, NOW);
+        let new = |id| NextId::New { id, held: false };
+        assert_eq!(next(1, 9), new(1001));
+        assert_eq!(next(2, 9), new(2002));
+        assert_eq!(next(2, 3), NextId::Existing(1002));
+        assert_eq!(next(3, 9), new(3 + 1000 * NOW));
+        let later = BTreeMap::from([member(1 + 1000 * (NOW + 5), 1)]);
+        let id = next_id(&later, &member(3, 9).1, NOW);
+        assert_eq!(id, new(3 + 1000 * (NOW + 6)), "also where the clock is behind");
+    }
+
+    #[test]
+    fn a_reserved_membership_goes_only_to_its_server() {
+        let held =
+            |incarnation| Member { node_id: 4, held: true, incarnation, ..Member::default() };
+        let next = |old: Member| next_id(&[(7004, old)].into(), &member(4, 9).1, NOW);
+        assert_eq!(next(held(None)), NextId::Reserved(7004));
+        assert_eq!(next(held(Some([9; 16]))), NextId::Existing(7004));
+        assert_eq!(next(held(Some([8; 16]))), NextId::New { id: 8004, held: true });
+    }
+
+    #[test]
+    fn a_learner_is_removed_once_its_successor_votes() {
+        let voters = BTreeSet::from([1, 1002]);
+        let gone = |learners: &[u64]| replaced(&voters, &learners.iter().copied().collect());
+        assert_eq!(gone(&[2, 3]), BTreeSet::from([2]));
+        assert_eq!(gone(&[2002, 3]), BTreeSet::new());
+    }
+
+    #[test]
+    fn a_learner_takes_the_place_of_its_predecessor_and_no_other() {
+        let voters = BTreeSet::from([1, 2, 3]);
+        let after = promoted(&voters, [1002].into_iter());
+        assert_eq!(after, Some(BTreeSet::from([1, 3, 1002])));
+        assert_eq!(promoted(&BTreeSet::from([1, 3, 2002]), [1002].into_iter()), None);
+        assert_eq!(promoted(&voters, std::iter::empty()), None);
+    }
+}

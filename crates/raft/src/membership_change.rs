@@ -1,0 +1,131 @@
+//! Carries out the membership changes that an administrator orders, and words the answers.
+
+use super::context::{Raft, node_id_of};
+use super::membership::CHANGE_TIME;
+use super::type_config::TypeConfig;
+use openraft::ChangeMembers;
+use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::errors::{ClientWriteError, RaftError};
+use rustchat_wire::message::place;
+use rustchat_wire::raft::{Member, OrderAnswer};
+use std::collections::{BTreeMap, BTreeSet};
+
+type ChangeError = RaftError<TypeConfig, ClientWriteError<TypeConfig>>;
+
+/// Adds a learner. It does not vote until an administrator promotes it (`held`).
+pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
+    let node_id = member.node_id;
+    let node = Member { raft_id: 0, incarnation: None, held: true, ..member };
+    let text = format!(
+        "server {node_id} is a learner: start it with --rejoin, then run \
+         `rustchat member promote {node_id}`"
+    );
+    committed(raft.add_learner(id, node, false), text).await
+}
+
+/// The answer after a change of address.
+pub(super) fn address_text(member: &Member, is_unchanged: bool) -> String {
+    let node_id = member.node_id;
+    let address = place(&member.host, member.peer);
+    if is_unchanged {
+        format!("server {node_id} is at {address}, as before: nothing was changed")
+    } else {
+        format!("server {node_id} is now at {address}")
+    }
+}
+
+/// Changes the address of all members with one node ID; `text` is the answer on success.
+pub(super) async fn set_address(
+    raft: &Raft,
+    nodes: BTreeMap<u64, Member>,
+    text: String,
+) -> OrderAnswer {
+    let change = raft.change_membership(ChangeMembers::SetNodes(nodes), true);
+    committed(change, text).await
+}
+
+/// Makes a learner a voter; `text` is the answer on success.
+pub(super) async fn promote(
+    raft: &Raft,
+    node: Option<&Member>,
+    id: u64,
+    voters: BTreeSet<u64>,
+    text: String,
+) -> OrderAnswer {
+    let node = node.map(|node| Member { held: false, ..node.clone() });
+    let nodes = node.into_iter().map(|node| (id, node)).collect();
+    let set = raft.change_membership(ChangeMembers::SetNodes(nodes), true);
+    let set = committed(set, String::new()).await;
+    if !matches!(set, OrderAnswer::Done(_)) {
+        return set;
+    }
+    let change = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), false);
+    match committed(change, text).await {
+        // The learner is no longer held, so this leader or the next one may still promote it.
+        OrderAnswer::NotNow(why) => OrderAnswer::Unknown(why),
+        answer => answer,
+    }
+}
+
+/// Removes the members with these Raft IDs.
+pub(super) async fn remove(
+    raft: &Raft,
+    node_id: u32,
+    ids: Vec<u64>,
+    voters: BTreeSet<u64>,
+) -> OrderAnswer {
+    let text = format!("server {node_id} is no longer a member");
+    let now: BTreeSet<u64> =
+        raft.metrics().borrow_watched().membership_config.voter_ids().collect();
+    if voters != now {
+        let change = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), false);
+        let changed = committed(change, text.clone()).await;
+        if !matches!(changed, OrderAnswer::Done(_)) {
+            return changed;
+        }
+    }
+    let left: BTreeSet<u64> = {
+        let metrics = raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let nodes = metrics.membership_config.nodes();
+        nodes.map(|(id, _)| *id).filter(|id| ids.contains(id)).collect()
+    };
+    if left.is_empty() {
+        return OrderAnswer::Done(text);
+    }
+    committed(raft.change_membership(ChangeMembers::RemoveNodes(left), false), text).await
+}
+
+/// Waits until a change is committed, then answers with `text`.
+async fn committed<T>(
+    change: impl Future<Output = Result<T, ChangeError>>,
+    text: String,
+) -> OrderAnswer {
+    match tokio::time::timeout(CHANGE_TIME, change).await {
+        Ok(Ok(_)) => OrderAnswer::Done(text),
+        Ok(Err(error)) => uncommitted(&error),
+        Err(_) => OrderAnswer::Unknown("it was not committed in time, but may still be".into()),
+    }
+}
+
+/// The answer when a membership change fails.
+fn uncommitted(error: &ChangeError) -> OrderAnswer {
+    match error {
+        // The first of several steps may already be committed.
+        RaftError::APIError(
+            ClientWriteError::ForwardToLeader(to) | ClientWriteError::LogEntryDiscarded(to),
+        ) => {
+            let next = to.leader_id.map(|id| format!(", to server {}", node_id_of(id)));
+            OrderAnswer::Unknown(format!(
+                "leadership moved meanwhile{}, so the result is unknown: check \
+                 `rustchat member list`, and repeat the command if needed",
+                next.unwrap_or_default()
+            ))
+        }
+        RaftError::APIError(error) => {
+            tracing::debug!(%error, "a membership change was not started");
+            OrderAnswer::NotNow("another membership change is in progress: try again".into())
+        }
+        RaftError::Fatal(_) => OrderAnswer::Unknown("this server has stopped".into()),
+    }
+}

@@ -1,0 +1,281 @@
+//! Sends openraft's requests to the other servers over the mesh.
+
+use super::context::{NodeContext, node_id_of};
+use super::events::{EventBuilder, refusal_cause, refusal_text};
+use super::peers::CallError;
+use super::pipeline::{AppendResults, pipeline};
+use super::snapshot_transfer;
+use super::state_machine::{Snapshot, SnapshotData};
+use super::type_config::{self, RaftVote, TypeConfig, plain_id, plain_vote};
+use super::types::{Cause, EventKind};
+use bytes::Bytes;
+use futures::Stream;
+use openraft::OptionalSend;
+use openraft::base::BoxFuture;
+use openraft::errors::{
+    NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
+};
+use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use rustchat_wire::WireError;
+use rustchat_wire::peer::MessageKind;
+use rustchat_wire::raft::{
+    Append, AppendAnswer, AskVote, Member, Transfer, TransferAnswer, VoteAnswer,
+};
+use std::future::ready;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
+/// connection is noticed much earlier.
+const APPEND_TIME: Duration = Duration::from_secs(5);
+
+/// Creates a [`Peer`] for every member.
+#[derive(Clone)]
+pub(super) struct Network {
+    ctx: Arc<NodeContext>,
+}
+
+impl Network {
+    pub(super) fn new(ctx: Arc<NodeContext>) -> Self {
+        Self { ctx }
+    }
+}
+
+impl RaftNetworkFactory<TypeConfig> for Network {
+    type Network = Peer;
+
+    async fn new_client(&mut self, target: u64, _: &Member) -> Peer {
+        let ctx = Arc::clone(&self.ctx);
+        let node_id = node_id_of(target);
+        Peer { ctx, target, node_id, kind: MessageKind::Append }
+    }
+
+    /// Heartbeats use the control lane, ahead of all entries. openraft sends both with
+    /// `stream_append`, so they can only be distinguished by the client that sends them.
+    async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Peer {
+        Peer { kind: MessageKind::Heartbeat, ..self.new_client(target, node).await }
+    }
+}
+
+/// The client for requests to one member.
+pub(super) struct Peer {
+    ctx: Arc<NodeContext>,
+    target: u64,
+    node_id: u32,
+    /// The kind of its append messages: `Append` or `Heartbeat`.
+    kind: MessageKind,
+}
+
+impl Peer {
+    async fn call(
+        &self,
+        kind: MessageKind,
+        action: RPCTypes,
+        payload: Bytes,
+        deadline: Duration,
+    ) -> Result<Bytes, RPCError<TypeConfig>> {
+        let Some(mesh) = self.ctx.mesh() else { return Err(unreachable("not connected")) };
+        // The server with this node ID may have another Raft ID by now.
+        let same = mesh.peers().borrow().get(&self.node_id).map(|h| h.raft_id == self.target);
+        if same != Some(true) {
+            return Err(unreachable("not connected"));
+        }
+        mesh.call(self.node_id, kind, payload, deadline).await.map_err(|error| match error {
+            CallError::NotConnected
+            | CallError::Full
+            | CallError::TooLong
+            | CallError::Declined => unreachable(&error.to_string()),
+            CallError::Lost => RPCError::Network(NetworkError::new(&error)),
+            CallError::Timeout => RPCError::Timeout(Timeout {
+                action,
+                id: self.ctx.raft_id(),
+                target: self.target,
+                timeout: deadline,
+            }),
+        })
+    }
+
+    async fn append(
+        &self,
+        rpc: AppendEntriesRequest<TypeConfig>,
+        option: &RPCOption,
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let deadline = match self.kind {
+            MessageKind::Heartbeat => option.hard_ttl(),
+            _ => APPEND_TIME,
+        };
+        let append = Append {
+            vote: plain_vote(&rpc.vote),
+            prev: rpc.prev_log_id.as_ref().map(plain_id),
+            entries: rpc.entries.iter().map(type_config::plain_entry).collect(),
+            commit: rpc.leader_commit.as_ref().map(plain_id),
+        };
+        let answer =
+            self.call(self.kind, RPCTypes::AppendEntries, append.encode(), deadline).await?;
+        Ok(match AppendAnswer::decode(answer).map_err(malformed)? {
+            AppendAnswer::Success => AppendEntriesResponse::Success,
+            AppendAnswer::Partial(id) => {
+                AppendEntriesResponse::PartialSuccess(id.map(type_config::log_id))
+            }
+            AppendAnswer::Conflict => AppendEntriesResponse::Conflict,
+            AppendAnswer::HigherVote(vote) => {
+                AppendEntriesResponse::HigherVote(type_config::vote(vote))
+            }
+        })
+    }
+
+    async fn ask(
+        &self,
+        kind: MessageKind,
+        request: VoteRequest<TypeConfig>,
+        option: &RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let pre = kind == MessageKind::PreVote;
+        let (asked, answered) = if pre {
+            (EventKind::PreVoteRequested, EventKind::PreVoteAnswered)
+        } else {
+            (EventKind::VoteRequested, EventKind::VoteAnswered)
+        };
+        let ask = AskVote {
+            vote: plain_vote(&request.vote),
+            last: request.last_log_id.as_ref().map(plain_id),
+            transfer: request.leadership_transfer,
+        };
+        let events = &self.ctx.events;
+        let term = ask.vote.term;
+        let _round = pre.then(|| self.ctx.pre_vote());
+        events.campaign(term, self.ctx.why_no_leader(), "no message from the leader in time");
+        if !pre {
+            events.asks_for_votes(term);
+            self.ctx.note_vote(self.ctx.raft_id());
+        }
+        events.note(EventBuilder::new(term, asked).peer(self.node_id));
+        let begin = Instant::now();
+        let answer = self.call(kind, RPCTypes::Vote, ask.encode(), option.hard_ttl()).await;
+        let answer = answer.and_then(|bytes| VoteAnswer::decode(bytes).map_err(malformed));
+        let note = EventBuilder::new(term, answered).peer(self.node_id).took(Some(begin.elapsed()));
+        let (refusal, note) = match &answer {
+            Ok(answer) => {
+                let refusal = refusal_cause(&ask, answer);
+                (refusal, note.granted(answer.granted).text(refusal_text(refusal)))
+            }
+            Err(error) => (Some(Cause::NotAnswered), note.text(error.to_string())),
+        };
+        events.note(note.cause(refusal));
+        if let Some(refusal) = refusal.filter(|_| pre) {
+            events.refused(refusal);
+        }
+        let answer = answer?;
+        let last = answer.last.map(type_config::log_id);
+        Ok(VoteResponse::new(type_config::vote(answer.vote), last, answer.granted))
+    }
+}
+
+fn unreachable(why: &str) -> RPCError<TypeConfig> {
+    RPCError::Unreachable(Unreachable::from_string(why))
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is what map_err hands over")]
+fn malformed(error: WireError) -> RPCError<TypeConfig> {
+    RPCError::Unreachable(Unreachable::new(&error))
+}
+
+impl RaftNetworkV2<TypeConfig> for Peer {
+    type SnapshotData = SnapshotData;
+
+    async fn append_entries(
+        &mut self,
+        rpc: AppendEntriesRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.append(rpc, &option).await
+    }
+
+    /// Pipelines requests in order, which the log lane preserves. Appends without entries, which
+    /// announce commits, use that lane too, behind the entries that they refer to. A heartbeat may
+    /// overtake them: it names only what the follower has acknowledged.
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<AppendResults<'s>, RPCError<TypeConfig>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
+    {
+        let this = &*self;
+        let answers = pipeline(input, move |rpc| {
+            let option = option.clone();
+            async move { this.append(rpc, &option).await }
+        });
+        Box::pin(ready(Ok(answers)))
+    }
+
+    async fn vote(
+        &mut self,
+        rpc: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.ask(MessageKind::Vote, rpc, &option).await
+    }
+
+    /// Implemented because openraft's default grants every pre-vote.
+    async fn pre_vote(
+        &mut self,
+        rpc: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.ask(MessageKind::PreVote, rpc, &option).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: RaftVote,
+        snapshot: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let send = snapshot_transfer::send(&self.ctx, self.target, vote, snapshot.snapshot);
+        tokio::select! {
+            sent = send => sent.map(SnapshotResponse::new).map_err(|why| {
+                // No warning while the server is down, because the transfer is retried constantly.
+                if self.ctx.live().contains(&self.target) {
+                    tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
+                } else {
+                    tracing::debug!(seat = self.node_id, %why, "sending a snapshot failed");
+                }
+                StreamingError::Unreachable(Unreachable::from_string(why))
+            }),
+            closed = cancel => Err(StreamingError::Closed(closed)),
+        }
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        req: TransferLeaderRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let transfer = Transfer {
+            from: plain_vote(req.from_leader()),
+            to: *req.to_node_id(),
+            last: req.last_log_id().map(plain_id),
+        };
+        let payload = transfer.encode();
+        let kind = MessageKind::TransferLeader;
+        let answer = self.call(kind, RPCTypes::TransferLeader, payload, option.hard_ttl()).await?;
+        Ok(match TransferAnswer::decode(answer).map_err(malformed)? {
+            TransferAnswer::Ok => Ok(()),
+            TransferAnswer::VoteChanged(vote) => Err(TransferLeaderError::VoteChanged {
+                expected: *req.from_leader(),
+                actual: type_config::vote(vote),
+            }),
+            TransferAnswer::LogBehind(id) => Err(TransferLeaderError::LogNotFlushed {
+                expected: req.last_log_id().copied(),
+                actual: id.map(type_config::log_id),
+            }),
+        })
+    }
+}

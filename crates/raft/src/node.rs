@@ -1,0 +1,387 @@
+//! The handle to a Raft node, for the rest of the server.
+
+use super::batching::{self, Proposals};
+use super::context::{Leader, NodeContext};
+use super::events::EventBuilder;
+use super::format::FormatItems;
+use super::founding::Founding;
+use super::inbound::Inbound;
+use super::log_size::LogSize;
+use super::membership::MembershipRequests;
+use super::peers::{Handler, Mesh};
+use super::quorum_read::{self, QuorumReader};
+use super::state_machine::{SnapshotData, StateMachine};
+use super::stop::StopSignal;
+use super::types::{EventKind, NodeEvent, StartError, StopReason};
+use super::{Machine, NodeStatus, RaftConfig, ReadError, SubmitError, TimingSummary};
+use super::{
+    compaction, conditions, data_check, format, handshake, leader_transfer, lifecycle, liveness,
+    membership, orders, status,
+};
+use bytes::Bytes;
+use rustchat_store::Store;
+use rustchat_store::disk::DiskRoom;
+use rustchat_wire::raft::{OrderAnswer, Ordered};
+use rustchat_wire::record::{Checkpoint, Row};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, watch};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// A handle to a running node; cheap to clone.
+#[derive(Clone)]
+pub struct Node {
+    pub(super) inner: Arc<NodeInner>,
+}
+
+pub(super) struct NodeInner {
+    pub(super) ctx: Arc<NodeContext>,
+    proposals: Proposals,
+    reader: QuorumReader,
+    admissions: MembershipRequests,
+    status: watch::Receiver<NodeStatus>,
+    beats: watch::Receiver<u64>,
+    tasks: TaskTracker,
+    token: CancellationToken,
+}
+
+/// What a node's main task needs besides the handle.
+struct NodeParts {
+    machine: StateMachine,
+    founding: Founding,
+    formats: FormatItems,
+    handler: Arc<dyn Handler>,
+    contacted: Arc<Notify>,
+    mesh: Mesh,
+    mesh_token: CancellationToken,
+}
+
+impl Node {
+    /// Starts a node; call it within a tokio runtime. It returns before there is a leader and
+    /// before the log is replayed: see [`Node::status`]. Cancelling `token` is like
+    /// [`Node::shutdown`], but without a leadership transfer. The store stays open when the node
+    /// stops.
+    ///
+    /// # Errors
+    /// The configuration is invalid, or the address cannot be listened on.
+    pub fn start(
+        config: RaftConfig,
+        store: Arc<dyn Store>,
+        machine: Box<dyn Machine>,
+        token: CancellationToken,
+    ) -> Result<Self, StartError> {
+        if !config.nodes.iter().any(|node| node.node_id == config.node_id) {
+            return Err(StartError::Config(format!(
+                "node ID {} is not in nodes.conf",
+                config.node_id
+            )));
+        }
+        let stop = StopSignal::new();
+        let formats = FormatItems::new(machine.as_ref(), config.format);
+        let founding = Founding::new(machine.as_ref(), formats.clone());
+        let machine = StateMachine::new(machine, Arc::clone(&store), stop.clone());
+        let log_size = LogSize::new(config.snapshot_log_bytes, store.log_bytes(), store.bounds());
+        let ctx = NodeContext::new(config, store, stop, machine.applied(), Arc::new(log_size));
+        let ctx = Arc::new(ctx);
+        let token = token.child_token();
+        let term = ctx.store.vote().map_or(0, |vote| vote.term);
+        ctx.events.note(EventBuilder::new(term, EventKind::Started).text("the server starts"));
+
+        let (proposals, queue) = batching::queue();
+        let (reader, rounds) = quorum_read::reader(Arc::clone(&ctx));
+        let (admissions, upkeep) = membership::membership_task(Arc::clone(&ctx));
+        let contacted = Arc::new(Notify::new());
+        let handler: Arc<dyn Handler> = Arc::new(Inbound::new(
+            Arc::clone(&ctx),
+            proposals.clone(),
+            reader.clone(),
+            admissions.clone(),
+            Arc::clone(&contacted),
+        ));
+        let mesh_token = token.child_token();
+        let mesh = lifecycle::connect(&ctx, &handler, mesh_token.clone())?;
+        let (say, status) = watch::channel(status::current(&ctx));
+        let (beat, beats) = watch::channel(0);
+        let tasks = TaskTracker::new();
+        let inner = NodeInner { ctx, proposals, reader, admissions, status, beats, tasks, token };
+        let node = Self { inner: Arc::new(inner) };
+        let inner = &node.inner;
+        inner.spawn(batching::run(Arc::clone(&inner.ctx), queue));
+        inner.spawn(rounds.run());
+        inner.spawn(upkeep.run());
+        inner.spawn(status::run(Arc::clone(&inner.ctx), say));
+        inner.spawn(liveness::run(Arc::clone(&inner.ctx), beat));
+        inner.spawn(compaction::run(Arc::clone(&inner.ctx)));
+        inner.spawn(conditions::transfer_when_full(Arc::clone(&inner.ctx)));
+        inner.spawn(lifecycle::watch_raft(Arc::clone(&inner.ctx)));
+        inner.spawn(lifecycle::watch_store(Arc::clone(&inner.ctx)));
+        let parts = NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token };
+        inner.tasks.spawn(Arc::clone(inner).run_to_end(parts));
+        inner.tasks.close();
+        Ok(node)
+    }
+
+    /// Submits an item with `messages` messages (at least 1) for the log, without confirmation. The
+    /// leader puts it into an entry; a follower forwards it. It may be lost silently, so the caller
+    /// must retry.
+    ///
+    /// # Errors
+    /// The item was not even queued.
+    pub fn submit(&self, item: Bytes, messages: usize) -> Result<(), SubmitError> {
+        if self.inner.ctx.stop.reason().is_some() {
+            return Err(SubmitError::Stopped);
+        }
+        if self.inner.ctx.leader() == Leader::None {
+            return Err(SubmitError::NoLeader);
+        }
+        self.inner.proposals.submit(item, messages)
+    }
+
+    /// The current time by the servers' clocks, in milliseconds of UNIX time. Compare times in the
+    /// log with this one.
+    #[must_use]
+    pub fn now_ms(&self) -> u64 {
+        self.inner.ctx.conditions.time(&self.inner.ctx).now_ms()
+    }
+
+    /// What may be written to the log: new messages only while a majority of the servers has enough
+    /// disk space.
+    #[must_use]
+    pub fn room(&self) -> DiskRoom {
+        self.inner.ctx.conditions.room()
+    }
+
+    /// Does a quorum read (ReadIndex): returns the log index that a reader must see, once this node
+    /// has applied it. Takes at most 5 s.
+    ///
+    /// # Errors
+    /// No majority answered in time, or the node has stopped.
+    pub async fn read_barrier(&self) -> Result<u64, ReadError> {
+        self.inner.reader.barrier().await
+    }
+
+    /// Waits until this node has applied `index`; false if that takes longer than `deadline`.
+    pub async fn wait_applied(&self, index: u64, deadline: Duration) -> bool {
+        let applied = self.inner.ctx.applied.wait(index);
+        tokio::time::timeout(deadline, applied).await.unwrap_or(false)
+    }
+
+    /// A consistent copy of the current state, and its position; entries are still applied
+    /// meanwhile. `None` before the node runs and after it has stopped.
+    pub async fn state(&self) -> Option<(Checkpoint, Vec<Row>)> {
+        let snapshot = self.inner.ctx.raft()?.get_snapshot().await.ok()??;
+        match snapshot.snapshot {
+            SnapshotData::Received(checkpoint, rows) => Some((checkpoint, rows)),
+            SnapshotData::Local(machine) => {
+                let machine = machine.lock().await;
+                Some((machine.checkpoint(), machine.state_rows()))
+            }
+        }
+    }
+
+    /// Whether all members are connected and know a higher format, so that the state is soon raised
+    /// to it.
+    pub fn format_rises_soon(&self) -> bool {
+        format::upcoming(&self.inner.ctx).is_some()
+    }
+
+    /// Waits for at most `limit` while the format is about to be raised.
+    pub async fn wait_for_format(&self, limit: Duration) {
+        let ctx = &self.inner.ctx;
+        let raised = async {
+            loop {
+                let next = ctx.applied.last().map_or(0, |id| id.index + 1);
+                if !self.format_rises_soon() || !ctx.applied.wait(next).await {
+                    return;
+                }
+            }
+        };
+        drop(tokio::time::timeout(limit, raised).await);
+    }
+
+    /// Purges the log up to an applied entry soon, because it has text that must not be kept.
+    pub fn discard_log(&self, upto: u64) {
+        self.inner.ctx.log_size.discard(upto);
+    }
+
+    /// Stops the node, because a write to its store has failed.
+    pub fn stop_for_store(&self, error: rustchat_store::StoreError) {
+        drop(self.inner.ctx.stop.stop_for_store(error));
+    }
+
+    /// The node's status, kept up to date.
+    #[must_use]
+    pub fn status(&self) -> watch::Receiver<NodeStatus> {
+        self.inner.status.clone()
+    }
+
+    /// How long entries recently took to become durable here. Merges ten seconds of values, so call
+    /// it on demand, not with every change of the status.
+    #[must_use]
+    pub fn syncs(&self) -> TimingSummary {
+        self.inner.ctx.syncs.summary()
+    }
+
+    /// How long this leader's entries took until they were applied; see [`Node::syncs`].
+    #[must_use]
+    pub fn commits(&self) -> TimingSummary {
+        self.inner.ctx.commits.summary()
+    }
+
+    /// A number that rises about every `limits::LIVENESS_INTERVAL`, with or without a leader, for
+    /// as long as the consensus loop responds.
+    #[must_use]
+    pub fn beats(&self) -> watch::Receiver<u64> {
+        self.inner.beats.clone()
+    }
+
+    /// All stored events, oldest first. Their number is bounded.
+    #[must_use]
+    pub fn events(&self) -> Vec<NodeEvent> {
+        self.inner.ctx.events.all()
+    }
+
+    /// A page of the events after the one with this ID, oldest first. 0 returns the newest page.
+    #[must_use]
+    pub fn events_after(&self, id: u64) -> Vec<NodeEvent> {
+        self.inner.ctx.events.after(id)
+    }
+
+    /// Records an administrator's action, or a change in a disk's condition, in the events and the
+    /// log.
+    pub fn note(&self, kind: EventKind, well: bool, text: impl Into<String>) {
+        let term = self.status().borrow().term;
+        self.inner.ctx.events.note(EventBuilder::new(term, kind).granted(well).text(text));
+    }
+
+    /// Whether `nodes.conf` names the cluster's ID.
+    #[must_use]
+    pub fn knows_cluster_id(&self) -> bool {
+        self.inner.ctx.config.cluster.is_some()
+    }
+
+    /// Carries out an administrator's order, here or on the responsible server. Takes up to 20 s.
+    pub async fn order(&self, ordered: Ordered) -> OrderAnswer {
+        orders::route(&self.inner.ctx, &self.inner.admissions, ordered).await
+    }
+
+    /// Transfers leadership if this node leads, then stops everything but the store.
+    pub async fn shutdown(&self) {
+        let ctx = &self.inner.ctx;
+        // A node that is already stopping transfers leadership by itself, if it can.
+        if ctx.stop.reason().is_none() {
+            leader_transfer::transfer_leadership(ctx).await;
+        }
+        ctx.stop.stop(StopReason::Shutdown);
+        self.inner.tasks.wait().await;
+    }
+
+    /// Waits until the node begins to stop, and returns the reason. From then on it accepts
+    /// nothing. If its store is unavailable, it still transfers leadership before it has stopped.
+    pub async fn stopping(&self) -> StopReason {
+        self.inner.ctx.stop.wait().await
+    }
+
+    /// The reason, if the node stops or has stopped.
+    #[must_use]
+    pub fn stop_reason(&self) -> Option<StopReason> {
+        self.inner.ctx.stop.reason()
+    }
+
+    /// Waits until the node has stopped, and returns the reason.
+    #[cfg(test)]
+    pub async fn stopped(&self) -> StopReason {
+        let reason = self.inner.ctx.stop.wait().await;
+        self.inner.tasks.wait().await;
+        reason
+    }
+}
+
+impl NodeInner {
+    /// Runs a task until the node stops.
+    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let token = self.token.clone();
+        self.tasks.spawn(async move {
+            token.run_until_cancelled(task).await;
+        });
+    }
+
+    /// Runs the node from the first connection to the end.
+    async fn run_to_end(self: Arc<Self>, parts: NodeParts) {
+        let stop = self.ctx.stop.clone();
+        let write_finished = parts.machine.write_finished();
+        tokio::select! {
+            () = self.run(parts) => {}
+            reason = stop.wait() => tracing::debug!(%reason, "stopping"),
+            () = self.token.cancelled() => stop.stop(StopReason::Shutdown),
+        }
+        if let Some(reason) = stop.reason() {
+            let term = self.ctx.store.vote().map_or(0, |vote| vote.term);
+            let note = EventBuilder::new(term, EventKind::Stopping).text(reason.to_string());
+            self.ctx.events.note(note);
+        }
+        if matches!(stop.reason(), Some(StopReason::Unavailable(_))) {
+            self.token.run_until_cancelled(leader_transfer::transfer_leadership(&self.ctx)).await;
+        }
+        stop.end();
+        if let Some(raft) = self.ctx.raft() {
+            // An error means that it has ended already.
+            drop(raft.shutdown().await);
+        }
+        self.token.cancel();
+        if let Some(mesh) = self.ctx.mesh() {
+            mesh.ended().await;
+        }
+        self.ctx.set_mesh(None);
+        self.ctx.events.written().await;
+        // openraft does not wait for its last write, but the store may be reopened after this.
+        write_finished.await;
+    }
+
+    /// Runs until the node is stopped. Returns earlier only if the node cannot start.
+    async fn run(&self, parts: NodeParts) {
+        let NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token } = parts;
+        let ctx = &self.ctx;
+        self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh.clone()));
+        let belongs = if ctx.config.rejoin {
+            self.rejoin(&handler, mesh, mesh_token).await
+        } else if ctx.config.doubted {
+            data_check::wait(ctx).await.map_err(|e| drop(ctx.stop.stop_for_store(e)))
+        } else {
+            lifecycle::join_cluster(ctx, &contacted)
+                .await
+                .map_err(|e| drop(ctx.stop.stop_for_store(e)))
+        };
+        if belongs.is_err() {
+            return;
+        }
+        if let Err(error) = lifecycle::start_raft(ctx, machine).await {
+            ctx.stop.stop(StopReason::Raft(error));
+            return;
+        }
+        self.spawn(handshake::review(Arc::clone(ctx)));
+        self.spawn(lifecycle::campaign(Arc::clone(ctx)));
+        self.spawn(founding.run(Arc::clone(ctx), self.proposals.clone()));
+        self.spawn(format::raise(Arc::clone(ctx), formats, self.proposals.clone()));
+        std::future::pending::<()>().await;
+    }
+
+    /// Gets a Raft ID, then reconnects under it. After a failure, the stop signal has the reason.
+    async fn rejoin(
+        &self,
+        handler: &Arc<dyn Handler>,
+        mesh: Mesh,
+        mesh_token: CancellationToken,
+    ) -> Result<(), ()> {
+        let ctx = &self.ctx;
+        lifecycle::request_admission(ctx).await.map_err(|e| drop(ctx.stop.stop_for_store(e)))?;
+        mesh_token.cancel();
+        ctx.set_mesh(None);
+        mesh.ended().await;
+        let mesh = lifecycle::connect(ctx, handler, self.token.child_token())
+            .map_err(|e| ctx.stop.stop(StopReason::Raft(e.to_string())))?;
+        self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh));
+        Ok(())
+    }
+}

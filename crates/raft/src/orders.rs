@@ -1,0 +1,491 @@
+//! Administrators' orders: finds the server that can carry one out, checks whether it is safe, and
+//! reports success only once it is committed. Changes of the membership run in the task of
+//! [`super::membership`], one at a time.
+
+use super::context::{Leader, NodeContext, Raft, node_id_of};
+use super::events::EventBuilder;
+use super::membership::{CHANGE_TIME, MAX_LAG, MembershipRequests, generation};
+use super::types::EventKind;
+use super::{leader_transfer, membership_change};
+use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_chat::limits;
+use rustchat_os::clock::now_ms;
+use rustchat_store::disk::DiskRoom;
+use rustchat_wire::message::place;
+use rustchat_wire::peer::MessageKind;
+use rustchat_wire::raft::{Member, Order, OrderAnswer, Ordered};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+/// Deadline of an order that is sent to another server.
+const ORDER_TIME: Duration = Duration::from_secs(15);
+/// Poll interval for the result of an order.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Time for a new leader to apply its first entry.
+const NEW_LEADER_WAIT: Duration = Duration::from_secs(1);
+/// How many servers an order is sent to while the leader changes.
+const MAX_REDIRECTS: usize = 4;
+
+/// Sends an order to the server that can carry it out.
+pub(super) async fn route(
+    ctx: &NodeContext,
+    admissions: &MembershipRequests,
+    ordered: Ordered,
+) -> OrderAnswer {
+    if let Order::Drain(node_id, on) = ordered.order {
+        return if node_id == ctx.config.node_id {
+            drain(ctx, on, ordered.dry_run).await
+        } else {
+            ask(ctx, node_id, &ordered).await
+        };
+    }
+    let mut at = ctx.config.node_id;
+    for _ in 0..MAX_REDIRECTS {
+        let answer = if at == ctx.config.node_id {
+            admissions.order(ordered.clone()).await
+        } else {
+            ask(ctx, at, &ordered).await
+        };
+        match answer {
+            OrderAnswer::Leader(node_id) => at = node_id,
+            answer => return answer,
+        }
+    }
+    OrderAnswer::NotNow("the leader keeps changing: try again".into())
+}
+
+async fn ask(ctx: &NodeContext, node_id: u32, ordered: &Ordered) -> OrderAnswer {
+    use super::peers::CallError as E;
+    let Some(mesh) = ctx.mesh() else {
+        return OrderAnswer::NotNow("this server is not running yet".into());
+    };
+    let unknown = || OrderAnswer::Unknown(format!("server {node_id} did not answer in time"));
+    match mesh.call(node_id, MessageKind::Order, ordered.encode(), ORDER_TIME).await {
+        Ok(answer) => OrderAnswer::decode(answer).unwrap_or_else(|_| unknown()),
+        Err(E::NotConnected | E::Full | E::TooLong | E::Declined) => {
+            OrderAnswer::NotNow(format!("there is no connection to server {node_id}"))
+        }
+        Err(E::Lost | E::Timeout) => unknown(),
+    }
+}
+
+/// Drains this node, or ends the drain. A drained node accepts no clients and does not lead. The
+/// server's sessions see it in the status.
+pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAnswer {
+    let node_id = ctx.config.node_id;
+    let view = match MembershipView::of(ctx) {
+        Some(view) => view,
+        None => return OrderAnswer::NotNow("this server has not started yet".into()),
+    };
+    if on && view.voters.contains(&view.own) {
+        let mut left = view.live.clone();
+        left.remove(&view.own);
+        let left = left.intersection(&view.voters).count();
+        if 2 * left <= view.voters.len() {
+            return OrderAnswer::Refused(format!(
+                "without server {node_id}, {left} of {} voters are up: there would be no majority",
+                view.voters.len()
+            ));
+        }
+    }
+    let what = if on { "drained" } else { "no longer drained" };
+    if dry_run {
+        return OrderAnswer::Done(format!("server {node_id} would be {what}"));
+    }
+    let is_changed = ctx.set_draining(on);
+    if is_changed {
+        let term = ctx.store.vote().map_or(0, |vote| vote.term);
+        let text = format!("this server is {what}");
+        ctx.events.note(EventBuilder::new(term, EventKind::Drain).granted(on).text(text));
+    }
+    if on {
+        leader_transfer::transfer_leadership(ctx).await;
+    }
+    OrderAnswer::Done(match (is_changed, on) {
+        (true, _) => format!("server {node_id} is {what}"),
+        (false, true) => format!("server {node_id} is drained already"),
+        (false, false) => format!("server {node_id} was not drained: nothing was changed"),
+    })
+}
+
+/// Carries out an order on the leader. Called from one task.
+pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer {
+    match settled_leader(ctx).await {
+        Leader::ThisNode => {}
+        Leader::Other(node_id) => return OrderAnswer::Leader(node_id),
+        Leader::Electing => {
+            return OrderAnswer::NotNow("the leader has only just been elected: try again".into());
+        }
+        Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
+    }
+    let (Some(raft), Some(view)) = (ctx.raft(), MembershipView::of(ctx)) else {
+        return OrderAnswer::NotNow("this server has not started yet".into());
+    };
+    let dry = |text: String| OrderAnswer::Done(format!("dry run, nothing was changed: {text}"));
+    match ordered.order {
+        Order::Add(member) => match view.may_add(&member) {
+            Err(why) => OrderAnswer::Refused(why),
+            Ok(id) if ordered.dry_run => dry(view.majority_text(&view.voters, id)),
+            Ok(id) => membership_change::add(raft, id, member).await,
+        },
+        Order::Address(member) => match view.may_move(&member) {
+            Err(why) => OrderAnswer::Refused(why),
+            Ok(_) if ordered.dry_run => dry(membership_change::address_text(&member, false)),
+            Ok(nodes) => {
+                let is_same = nodes.iter().all(|(id, node)| view.members.get(id) == Some(node));
+                let text = membership_change::address_text(&member, is_same);
+                membership_change::set_address(raft, nodes, text).await
+            }
+        },
+        Order::Promote(node_id) => match view.may_promote(node_id) {
+            Err(why) => OrderAnswer::Refused(why),
+            Ok((id, voters)) if ordered.dry_run => dry(view.majority_text(&voters, id)),
+            Ok((id, voters)) => {
+                let text = format!("server {node_id} votes: {}", view.majority_text(&voters, id));
+                membership_change::promote(raft, view.members.get(&id), id, voters, text).await
+            }
+        },
+        Order::Remove(node_id) => match view.may_remove(node_id) {
+            Err(why) => OrderAnswer::Refused(why),
+            Ok((ids, voters)) if ordered.dry_run => {
+                dry(view.majority_text(&voters, ids.first().copied().unwrap_or_default()))
+            }
+            // The member to remove is this leader: it transfers leadership, and the next leader
+            // removes it.
+            Ok((ids, _)) if ids.contains(&view.own) => {
+                match transferred(ctx, raft, None).await {
+                    Ok((node_id, _)) => OrderAnswer::Leader(node_id),
+                    // Leadership came back, so the order starts again.
+                    Err(_) if matches!(ctx.leader(), Leader::ThisNode) => {
+                        OrderAnswer::Leader(ctx.config.node_id)
+                    }
+                    Err(answer) => answer,
+                }
+            }
+            Ok((ids, voters)) => membership_change::remove(raft, node_id, ids, voters).await,
+        },
+        Order::Transfer(node_id) => match view.may_lead(node_id) {
+            Err(why) => OrderAnswer::Refused(why),
+            Ok(_) if ordered.dry_run => dry("leadership would move".into()),
+            Ok(to) => transfer(ctx, raft, to).await,
+        },
+        Order::Drain(..) => {
+            OrderAnswer::Refused("a drain must be sent to the server that it concerns".into())
+        }
+    }
+}
+
+/// The leader, after waiting briefly for a new one to apply its first entry.
+async fn settled_leader(ctx: &NodeContext) -> Leader {
+    let until = Instant::now() + NEW_LEADER_WAIT;
+    loop {
+        match ctx.leader() {
+            Leader::Electing if Instant::now() < until => tokio::time::sleep(POLL_INTERVAL).await,
+            leader => return leader,
+        }
+    }
+}
+
+async fn transfer(ctx: &NodeContext, raft: &Raft, to: Option<u64>) -> OrderAnswer {
+    match transferred(ctx, raft, to).await {
+        Ok((node_id, term)) => OrderAnswer::Done(format!("server {node_id} leads in term {term}")),
+        Err(answer) => answer,
+    }
+}
+
+/// Transfers leadership. Succeeds only when the other server leads in a newer term, and returns its
+/// node ID and the term.
+async fn transferred(
+    ctx: &NodeContext,
+    raft: &Raft,
+    to: Option<u64>,
+) -> Result<(u32, u64), OrderAnswer> {
+    let before = raft.metrics().borrow_watched().current_term;
+    let given = match to {
+        Some(to) => leader_transfer::transfer_to(ctx, raft, to).await,
+        None => {
+            leader_transfer::transfer_leadership(ctx).await;
+            true
+        }
+    };
+    let waited = tokio::time::timeout(CHANGE_TIME / 2, async {
+        loop {
+            let leader = {
+                let metrics = raft.metrics();
+                let metrics = metrics.borrow_watched();
+                metrics.current_leader.filter(|_| metrics.current_term > before)
+            };
+            match leader {
+                Some(id) => return (id, raft.metrics().borrow_watched().current_term),
+                None => tokio::time::sleep(POLL_INTERVAL).await,
+            }
+        }
+    });
+    match waited.await {
+        Ok((id, term)) if to.is_none_or(|to| to == id) && id != ctx.raft_id() => {
+            Ok((node_id_of(id), term))
+        }
+        Ok((id, term)) => {
+            Err(OrderAnswer::NotNow(format!("server {} leads in term {term}", node_id_of(id))))
+        }
+        Err(_) if given => Err(OrderAnswer::Unknown("there is no leader yet".into())),
+        Err(_) => Err(OrderAnswer::Unknown("that server does not lead yet".into())),
+    }
+}
+
+/// The facts by which orders are checked.
+#[derive(Clone, Debug, Default)]
+struct MembershipView {
+    own: u64,
+    voters: BTreeSet<u64>,
+    members: BTreeMap<u64, Member>,
+    live: BTreeSet<u64>,
+    last: u64,
+    matched: BTreeMap<u64, u64>,
+    /// Members whose disks are nearly full.
+    full: BTreeSet<u64>,
+}
+
+impl MembershipView {
+    fn of(ctx: &NodeContext) -> Option<Self> {
+        let metrics = ctx.metrics()?;
+        let membership = &metrics.membership_config;
+        let matched = metrics.replication.iter().flatten();
+        let full = |id: &u64| ctx.conditions.room_of(node_id_of(*id)) != DiskRoom::Enough;
+        Some(Self {
+            full: membership.nodes().map(|(id, _)| *id).filter(full).collect(),
+            own: ctx.raft_id(),
+            voters: membership.voter_ids().collect(),
+            members: membership.nodes().map(|(id, node)| (*id, node.clone())).collect(),
+            live: ctx.live(),
+            last: metrics.last_log_index.unwrap_or_default(),
+            matched: matched.filter_map(|(id, at)| Some((*id, at.as_ref()?.index))).collect(),
+        })
+    }
+
+    fn raft_ids_of(&self, node_id: u32) -> Vec<u64> {
+        self.members.keys().copied().filter(|id| node_id_of(*id) == node_id).collect()
+    }
+
+    /// How many voters there would be, how many are needed, and how many are up.
+    fn majority_text(&self, voters: &BTreeSet<u64>, id: u64) -> String {
+        let live = voters.iter().filter(|voter| self.live.contains(voter) || **voter == id).count();
+        let all = voters.len();
+        let needed = voters.len() / 2 + 1;
+        format!("{all} voters, {needed} needed, {live} up")
+    }
+
+    /// The Raft ID for a new member.
+    fn may_add(&self, member: &Member) -> Result<u64, String> {
+        let node_id = member.node_id;
+        if node_id == 0 || node_id > 999 {
+            return Err(format!("{node_id} is not a node ID: choose one from 1 to 999"));
+        }
+        if let Some(old) = self.members.values().rfind(|other| other.node_id == node_id) {
+            return Err(format!(
+                "server {node_id} already exists, at {}; if it has moved, or another machine \
+                 takes its place, run `rustchat member address {node_id} {}`",
+                place(&old.host, old.peer),
+                member.host
+            ));
+        }
+        let node_ids: BTreeSet<u32> = self.members.keys().map(|id| node_id_of(*id)).collect();
+        if node_ids.len() >= limits::NODES {
+            return Err(format!("a cluster has at most {} members", limits::NODES));
+        }
+        self.is_free(member)?;
+        Ok(u64::from(node_id) + 1000 * generation(&self.members, now_ms()))
+    }
+
+    /// Checks that no other member has this address.
+    fn is_free(&self, member: &Member) -> Result<(), String> {
+        let same = |other: &&Member| {
+            other.node_id != member.node_id
+                && other.host == member.host
+                && (other.peer == member.peer || other.client == member.client)
+        };
+        match self.members.values().find(same) {
+            Some(other) => Err(format!("server {} has that address already", other.node_id)),
+            None => Ok(()),
+        }
+    }
+
+    /// The members with this node ID, with their new address.
+    fn may_move(&self, to: &Member) -> Result<BTreeMap<u64, Member>, String> {
+        let node_id = to.node_id;
+        let moved = |id: &u64| {
+            let old = self.members.get(id)?;
+            let host = to.host.clone();
+            let peer = to.peer;
+            let client = to.client;
+            Some((*id, Member { host, peer, client, ..old.clone() }))
+        };
+        let moved: BTreeMap<u64, Member> =
+            self.raft_ids_of(node_id).iter().filter_map(moved).collect();
+        if moved.is_empty() {
+            return Err(format!("there is no server {node_id}; add it with `rustchat member add`"));
+        }
+        self.is_free(to)?;
+        Ok(moved)
+    }
+
+    fn may_promote(&self, node_id: u32) -> Result<(u64, BTreeSet<u64>), String> {
+        let id = self.raft_ids_of(node_id).into_iter().max();
+        let id = id.ok_or_else(|| format!("there is no server {node_id}; add it first"))?;
+        if self.voters.contains(&id) {
+            return Err(format!("server {node_id} is already a voter"));
+        }
+        if !self.live.contains(&id) {
+            let host = self.members.get(&id).map_or("", |member| &member.host);
+            return Err(format!(
+                "server {node_id} is not connected at {host}, so it cannot become a voter yet; \
+                 start it with --rejoin, or if it has moved, run \
+                 `rustchat member address {node_id} HOST`"
+            ));
+        }
+        match self.matched.get(&id) {
+            Some(at) if at + MAX_LAG >= self.last => {}
+            at => {
+                let lag = self.last - at.copied().unwrap_or_default().min(self.last);
+                return Err(format!(
+                    "server {node_id} lacks {lag} entries; wait until it has them"
+                ));
+            }
+        }
+        let others = self.voters.iter().copied().filter(|voter| node_id_of(*voter) != node_id);
+        Ok((id, others.chain([id]).collect()))
+    }
+
+    fn may_remove(&self, node_id: u32) -> Result<(Vec<u64>, BTreeSet<u64>), String> {
+        let ids = self.raft_ids_of(node_id);
+        if ids.is_empty() {
+            return Err(format!("there is no server {node_id}"));
+        }
+        let left: BTreeSet<u64> =
+            self.voters.iter().copied().filter(|id| !ids.contains(id)).collect();
+        if left.is_empty() {
+            return Err(format!("server {node_id} is the only voter"));
+        }
+        let live = left.intersection(&self.live).count();
+        if left != self.voters && 2 * live <= left.len() {
+            return Err(format!(
+                "without server {node_id}, {live} of {} voters are up: there would be no majority",
+                left.len()
+            ));
+        }
+        Ok((ids, left))
+    }
+
+    fn may_lead(&self, node_id: Option<u32>) -> Result<Option<u64>, String> {
+        let Some(node_id) = node_id else {
+            let others = self.voters.iter().any(|id| *id != self.own && self.live.contains(id));
+            let none = || "no other voter is up that could lead".to_owned();
+            return if others { Ok(None) } else { Err(none()) };
+        };
+        let id = self.raft_ids_of(node_id).into_iter().find(|id| self.voters.contains(id));
+        let id = id.ok_or_else(|| format!("server {node_id} is not a voter"))?;
+        if id == self.own {
+            return Err(format!("server {node_id} is already the leader"));
+        }
+        if !self.live.contains(&id) {
+            return Err(format!("server {node_id} is not connected"));
+        }
+        if self.full.contains(&id) {
+            return Err(format!(
+                "the disk of server {node_id} is nearly full: free space there first"
+            ));
+        }
+        Ok(Some(id))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Voters 1 to 3, of which 1 leads, and learner 4. The nodes in `live` are up.
+    fn view(live: &[u64]) -> MembershipView {
+        let member = |id: u64| Member {
+            node_id: node_id_of(id),
+            host: format!("h{id}"),
+            peer: 7201,
+            client: 7101,
+            ..Member::default()
+        };
+        MembershipView {
+            own: 1,
+            voters: [1, 2, 3].into(),
+            members: [1, 2, 3, 4].map(|id| (id, member(id))).into(),
+            live: live.iter().copied().collect(),
+            last: 1000,
+            matched: [(2, 1000), (3, 990), (4, 500)].into(),
+            full: BTreeSet::new(),
+        }
+    }
+
+    #[test]
+    fn a_member_is_removed_only_if_a_majority_remains() {
+        let left = |live: &[u64], node_id| view(live).may_remove(node_id).map(|(_, left)| left);
+        assert_eq!(left(&[1, 2, 3], 3), Ok([1, 2].into()));
+        assert_eq!(left(&[1, 2], 3), Ok([1, 2].into()), "the dead one may go");
+        assert!(left(&[1, 2], 2).unwrap_err().contains("1 of 2 voters are up"));
+        assert!(left(&[1, 2, 3], 9).is_err());
+        assert_eq!(left(&[1, 2], 4), Ok([1, 2, 3].into()), "a learner may always go");
+        let alone = MembershipView { voters: [1].into(), ..view(&[1]) };
+        assert!(alone.may_remove(1).unwrap_err().contains("only voter"));
+    }
+
+    #[test]
+    fn a_learner_is_promoted_only_if_connected_and_caught_up() {
+        let down = view(&[1, 2, 3]).may_promote(4).unwrap_err();
+        assert!(
+            down.contains("not connected at h4") && down.contains("member address 4"),
+            "{down}"
+        );
+        assert!(view(&[1, 2, 3, 4]).may_promote(4).unwrap_err().contains("lacks 500 entries"));
+        assert!(view(&[1, 2, 3, 4]).may_promote(3).unwrap_err().contains("already"));
+        assert!(view(&[1, 2, 3, 4]).may_promote(5).unwrap_err().contains("add it first"));
+        let mut ready = view(&[1, 2, 3, 4]);
+        ready.matched.insert(4, 990);
+        assert_eq!(ready.may_promote(4), Ok((4, [1, 2, 3, 4].into())));
+    }
+
+    #[test]
+    fn a_new_member_needs_a_unique_node_id_and_address() {
+        let new = |node_id, host: &str| {
+            let host = host.to_owned();
+            view(&[1]).may_add(&Member { node_id, host, peer: 7201, ..Member::default() })
+        };
+        let id = new(5, "h5").unwrap();
+        assert!(node_id_of(id) == 5 && id > 1_000_000, "{id}");
+        assert!(new(4, "h5").unwrap_err().contains("`rustchat member address 4 h5`"));
+        assert!(new(5, "h2").unwrap_err().contains("server 2 has that address"));
+        assert!(new(0, "h5").is_err() && new(1000, "h5").is_err());
+    }
+
+    #[test]
+    fn a_member_moves_to_an_address_that_nobody_else_has() {
+        let to = |node_id, host: &str| {
+            let host = host.to_owned();
+            view(&[1]).may_move(&Member { node_id, host, peer: 7201, ..Member::default() })
+        };
+        let moved = to(3, "h9").unwrap();
+        assert_eq!(moved.keys().copied().collect::<Vec<_>>(), [3]);
+        assert_eq!((moved[&3].host.as_str(), moved[&3].client), ("h9", 0));
+        assert!(to(3, "h3").is_ok(), "where it is already");
+        assert!(to(3, "h2").unwrap_err().contains("server 2 has that address"));
+        assert!(to(5, "h5").unwrap_err().contains("there is no server 5"));
+    }
+
+    #[test]
+    fn leadership_goes_to_a_voter_that_is_up() {
+        assert_eq!(view(&[1, 2]).may_lead(Some(2)), Ok(Some(2)));
+        for (live, node_id) in [(&[1, 2][..], 3), (&[1, 2, 4], 4), (&[1, 2], 1), (&[1, 2], 7)] {
+            assert!(view(live).may_lead(Some(node_id)).is_err(), "{node_id}");
+        }
+        let full = MembershipView { full: [2].into(), ..view(&[1, 2]) };
+        assert!(full.may_lead(Some(2)).unwrap_err().contains("nearly full"));
+        assert_eq!(view(&[1, 2]).may_lead(None), Ok(None));
+        assert!(view(&[1]).may_lead(None).is_err());
+    }
+}

@@ -1,0 +1,380 @@
+//! The protocol of one connection between two servers, without I/O: messages are cut into
+//! fragments, sent in the order of their lanes' urgency and as far as the other side has space, and
+//! put together again. The time is passed in.
+//!
+//! Questions cost credit: each lane has a window of bytes that may be in flight or wait for the
+//! handler. The receiver returns credit when the handler takes a message, so a slow handler stops
+//! only its own lane, and memory is bounded. Answers travel in their question's lane, ahead of its
+//! questions, and cost no credit, because the asker accepts them at once. So a lane cannot deadlock
+//! when the handlers on both sides wait for space for an answer. The number of answers is bounded
+//! by the questions asked, and by the answering side, which takes no further question while it has
+//! no space for an answer.
+
+use bytes::{Bytes, BytesMut};
+use rustchat_chat::limits::{PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE};
+use rustchat_wire::peer::{Lane, MessageKind, PeerFrame};
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+/// What a message of this many bytes costs of its lane's window.
+pub(super) fn cost(bytes: usize) -> usize {
+    bytes + bytes.div_ceil(PEER_FRAGMENT).max(1) * PEER_FRAGMENT_COST
+}
+
+/// A complete question.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Question {
+    pub kind: MessageKind,
+    /// 0: no answer is wanted.
+    pub call: u64,
+    pub payload: Bytes,
+    /// The cost of its fragments.
+    cost: usize,
+}
+
+/// The result of a frame.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum FrameEffect {
+    /// Nothing to pass on yet.
+    Nothing,
+    /// There is one more question to take from this lane.
+    Question(Lane),
+    /// The answer to the call with this number.
+    Answer(u64, Bytes),
+}
+
+/// The other side violated the protocol, so the connection must be closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum ProtocolError {
+    #[error("it sent more than it was given credit for")]
+    Overdrawn,
+    #[error("it returned more credit than was used")]
+    Overpaid,
+    #[error("it mixed the fragments of two messages")]
+    Mixed,
+    #[error("it sent an answer longer than any message")]
+    TooLong,
+}
+
+/// One side of a connection. `P` is kept until the last fragment of a message is sent: the caller's
+/// permit for the bounded queue.
+pub(super) struct Multiplexer<P> {
+    out: [Outgoing<P>; Lane::COUNT],
+    inn: [Incoming; Lane::COUNT],
+    next_ping: Instant,
+    ping: u64,
+    /// The oldest ping without an answer, and when it was sent.
+    pinged: Option<(u64, Instant)>,
+    pong: Option<u64>,
+    heard: Instant,
+    round_trip: Option<Duration>,
+}
+
+struct Outgoing<P> {
+    answers: VecDeque<OutgoingMessage<P>>,
+    questions: VecDeque<OutgoingMessage<P>>,
+    credit: usize,
+}
+
+struct OutgoingMessage<P> {
+    kind: MessageKind,
+    call: u64,
+    rest: Bytes,
+    started: bool,
+    _room: P,
+}
+
+#[derive(Default)]
+struct Incoming {
+    question: Option<Partial>,
+    answer: Option<Partial>,
+    waiting: VecDeque<Question>,
+    /// Cost of the partial question and of the waiting ones.
+    held: usize,
+    /// Cost of the questions that were taken, but whose credit was not returned yet.
+    owed: usize,
+}
+
+struct Partial {
+    kind: MessageKind,
+    call: u64,
+    data: BytesMut,
+    cost: usize,
+}
+
+/// What `poll_frame` sends next.
+enum NextFrame {
+    Pong(u64),
+    Grant(Lane),
+    Ping,
+    Fragment { lane: Lane, answer: bool },
+}
+
+impl<P> Multiplexer<P> {
+    pub(super) fn new(now: Instant) -> Self {
+        let outgoing = |lane: Lane| Outgoing {
+            answers: VecDeque::new(),
+            questions: VecDeque::new(),
+            credit: lane.window(),
+        };
+        Self {
+            out: Lane::ALL.map(outgoing),
+            inn: Lane::ALL.map(|_| Incoming::default()),
+            next_ping: now,
+            ping: 0,
+            pinged: None,
+            pong: None,
+            heard: now,
+            round_trip: None,
+        }
+    }
+
+    /// Queues a question; `call` is 0 if no answer is wanted.
+    pub(super) fn ask(&mut self, kind: MessageKind, call: u64, payload: Bytes, room: P) {
+        let message = OutgoingMessage { kind, call, rest: payload, started: false, _room: room };
+        self.out[kind.lane() as usize].questions.push_back(message);
+    }
+
+    /// Queues the answer to a question.
+    pub(super) fn answer(&mut self, kind: MessageKind, call: u64, payload: Bytes, room: P) {
+        let message = OutgoingMessage { kind, call, rest: payload, started: false, _room: room };
+        self.out[kind.lane() as usize].answers.push_back(message);
+    }
+
+    /// Cancels a call: its question is dropped if nothing of it was sent.
+    pub(super) fn forget(&mut self, kind: MessageKind, call: u64) {
+        let questions = &mut self.out[kind.lane() as usize].questions;
+        questions.retain(|message| message.call != call || message.started);
+    }
+
+    /// Takes the lane's next question of a kind that `wanted` accepts. This returns its credit.
+    pub(super) fn take(
+        &mut self,
+        lane: Lane,
+        wanted: impl Fn(MessageKind) -> bool,
+    ) -> Option<Question> {
+        let lane = &mut self.inn[lane as usize];
+        let at = lane.waiting.iter().position(|question| wanted(question.kind))?;
+        let question = lane.waiting.remove(at)?;
+        lane.held -= question.cost;
+        lane.owed += question.cost;
+        Some(question)
+    }
+
+    /// Whether there is something to send.
+    pub(super) fn has_frame(&self, now: Instant) -> bool {
+        self.next(now).is_some()
+    }
+
+    /// When the next ping is due, which makes `has_frame` true.
+    pub(super) const fn next_ping(&self) -> Instant {
+        self.next_ping
+    }
+
+    /// When the connection counts as dead, unless a frame arrives before.
+    pub(super) fn dead_at(&self) -> Instant {
+        self.heard + PEER_SILENCE
+    }
+
+    /// When the last frame arrived.
+    pub(super) const fn heard(&self) -> Instant {
+        self.heard
+    }
+
+    /// The last round trip measured.
+    pub(super) const fn round_trip(&self) -> Option<Duration> {
+        self.round_trip
+    }
+
+    fn next(&self, now: Instant) -> Option<NextFrame> {
+        if let Some(ping) = self.pong {
+            return Some(NextFrame::Pong(ping));
+        }
+        if let Some(lane) =
+            Lane::ALL.into_iter().find(|lane| self.inn[*lane as usize].must_grant(*lane))
+        {
+            return Some(NextFrame::Grant(lane));
+        }
+        if now >= self.next_ping {
+            return Some(NextFrame::Ping);
+        }
+        Lane::BY_PRIORITY.into_iter().find_map(|lane| {
+            let out = &self.out[lane as usize];
+            if !out.answers.is_empty() {
+                return Some(NextFrame::Fragment { lane, answer: true });
+            }
+            let first = out.questions.front()?;
+            let needs = first.rest.len().min(PEER_FRAGMENT) + PEER_FRAGMENT_COST;
+            (needs <= out.credit).then_some(NextFrame::Fragment { lane, answer: false })
+        })
+    }
+
+    /// The next frame to send, if there is one.
+    pub(super) fn poll_frame(&mut self, now: Instant) -> Option<PeerFrame> {
+        let empty = PeerFrame {
+            lane: Lane::Control,
+            kind: None,
+            call: 0,
+            answer: false,
+            more: false,
+            credit: None,
+            payload: Bytes::new(),
+            said: None,
+        };
+        let mut pays = None;
+        let mut frame = match self.next(now)? {
+            NextFrame::Pong(ping) => {
+                self.pong = None;
+                PeerFrame { call: ping, answer: true, ..empty }
+            }
+            NextFrame::Grant(lane) => {
+                pays = Some(lane);
+                empty
+            }
+            NextFrame::Ping => {
+                self.ping += 1;
+                self.pinged = self.pinged.or(Some((self.ping, now)));
+                self.next_ping = now + PEER_PING;
+                PeerFrame { call: self.ping, ..empty }
+            }
+            NextFrame::Fragment { lane, answer } => self.out[lane as usize].cut(lane, answer)?,
+        };
+        let owes = |lane: &Lane| self.inn[*lane as usize].owed > 0;
+        if let Some(lane) = pays.or_else(|| Lane::ALL.into_iter().find(owes)) {
+            frame.credit = self.inn[lane as usize].grant().map(|bytes| (lane, bytes));
+        }
+        Some(frame)
+    }
+
+    /// Handles a frame.
+    ///
+    /// # Errors
+    /// The rule that the other side broke.
+    pub(super) fn on_frame(
+        &mut self,
+        frame: PeerFrame,
+        now: Instant,
+    ) -> Result<FrameEffect, ProtocolError> {
+        self.heard = now;
+        if let Some((lane, bytes)) = frame.credit {
+            let out = &mut self.out[lane as usize];
+            out.credit = out.credit.saturating_add(bytes as usize);
+            if out.credit > lane.window() {
+                return Err(ProtocolError::Overpaid);
+            }
+        }
+        let Some(kind) = frame.kind else {
+            self.on_ping(frame.call, frame.answer, now);
+            return Ok(FrameEffect::Nothing);
+        };
+        self.inn[frame.lane as usize].fragment(kind, frame)
+    }
+}
+
+impl<P> Multiplexer<P> {
+    fn on_ping(&mut self, ping: u64, answer: bool, now: Instant) {
+        if !answer && ping != 0 {
+            self.pong = Some(ping);
+        }
+        // If several pings are pending, the other side may answer only the last one.
+        if let Some((_, sent)) = self.pinged.filter(|(oldest, _)| answer && ping >= *oldest) {
+            self.round_trip = Some(now.saturating_duration_since(sent));
+            self.pinged = None;
+        }
+    }
+}
+
+impl<P> Outgoing<P> {
+    /// Cuts the next fragment off the first answer or question.
+    fn cut(&mut self, lane: Lane, answer: bool) -> Option<PeerFrame> {
+        let queue = if answer { &mut self.answers } else { &mut self.questions };
+        let message = queue.front_mut()?;
+        let payload = message.rest.split_to(message.rest.len().min(PEER_FRAGMENT));
+        let more = !message.rest.is_empty();
+        let kind = Some(message.kind);
+        let call = message.call;
+        message.started = true;
+        if !more {
+            queue.pop_front();
+        }
+        if !answer {
+            self.credit -= payload.len() + PEER_FRAGMENT_COST;
+        }
+        Some(PeerFrame { lane, kind, call, answer, more, credit: None, payload, said: None })
+    }
+}
+
+impl Incoming {
+    /// Whether credit must be sent in a frame of its own, because the other side may be blocked
+    /// without it: when much is owed, or when the other side is in the middle of a message and only
+    /// this credit lets it continue.
+    fn must_grant(&self, lane: Lane) -> bool {
+        self.owed >= lane.window() / 8
+            || (self.owed > 0 && self.question.is_some() && self.waiting.is_empty())
+    }
+
+    fn grant(&mut self) -> Option<u32> {
+        let bytes = u32::try_from(self.owed).ok().filter(|bytes| *bytes > 0)?;
+        self.owed = 0;
+        Some(bytes)
+    }
+
+    fn fragment(
+        &mut self,
+        kind: MessageKind,
+        frame: PeerFrame,
+    ) -> Result<FrameEffect, ProtocolError> {
+        let PeerFrame { lane, call, answer, more, payload, .. } = frame;
+        let cost = payload.len() + PEER_FRAGMENT_COST;
+        if !answer {
+            self.held += cost;
+            if self.held + self.owed > lane.window() {
+                return Err(ProtocolError::Overdrawn);
+            }
+        }
+        let open = if answer { &mut self.answer } else { &mut self.question };
+        let (payload, cost) = match open.take() {
+            None if more => {
+                *open = Some(Partial { kind, call, data: payload.into(), cost });
+                return Ok(FrameEffect::Nothing);
+            }
+            None => (payload, cost),
+            Some(mut partial) => {
+                partial.extend(kind, call, &payload, lane)?;
+                if more {
+                    *open = Some(partial);
+                    return Ok(FrameEffect::Nothing);
+                }
+                (partial.data.freeze(), partial.cost)
+            }
+        };
+        if answer {
+            return Ok(FrameEffect::Answer(call, payload));
+        }
+        self.waiting.push_back(Question { kind, call, payload, cost });
+        Ok(FrameEffect::Question(lane))
+    }
+}
+
+impl Partial {
+    fn extend(
+        &mut self,
+        kind: MessageKind,
+        call: u64,
+        payload: &[u8],
+        lane: Lane,
+    ) -> Result<(), ProtocolError> {
+        if self.kind != kind || self.call != call {
+            return Err(ProtocolError::Mixed);
+        }
+        if self.data.len() + payload.len() > lane.window() {
+            return Err(ProtocolError::TooLong);
+        }
+        self.data.extend_from_slice(payload);
+        self.cost += payload.len() + PEER_FRAGMENT_COST;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests;

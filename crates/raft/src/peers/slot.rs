@@ -1,0 +1,94 @@
+//! Another server, as the mesh knows it: its possible addresses, and the connection with it.
+
+use super::connection::{Connection, LaneOrder};
+use super::resolver::Resolver;
+use crate::NodeConfig;
+use rustchat_wire::message::ServerAddress;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+pub(super) struct PeerSlot {
+    pub node_id: u32,
+    known: Mutex<KnownAddresses>,
+    /// Notified when the server may have a new address.
+    pub moved: Notify,
+    current: Mutex<Option<Arc<Connection>>>,
+    pub lane_order: LaneOrder,
+    pub removed: CancellationToken,
+}
+
+/// The possible addresses of a server.
+struct KnownAddresses {
+    /// From the membership and `nodes.conf`, the most likely first.
+    known: Vec<NodeConfig>,
+    /// The address that the server announced while it was not connected.
+    announced: Option<NodeConfig>,
+}
+
+impl PeerSlot {
+    pub(super) fn new(node_id: u32, known: Vec<NodeConfig>) -> Self {
+        let lane_order = std::array::from_fn(|_| Arc::new(tokio::sync::Mutex::new(())));
+        Self {
+            node_id,
+            known: Mutex::new(KnownAddresses { known, announced: None }),
+            moved: Notify::new(),
+            current: Mutex::new(None),
+            lane_order,
+            removed: CancellationToken::new(),
+        }
+    }
+
+    /// Ends the connection, because the server was removed.
+    pub(super) fn close(&self) {
+        self.removed.cancel();
+        if let Some(connection) = self.current().as_ref() {
+            connection.close();
+        }
+    }
+
+    pub(super) fn current(&self) -> MutexGuard<'_, Option<Arc<Connection>>> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn known(&self) -> MutexGuard<'_, KnownAddresses> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn set_addresses(&self, known: Vec<NodeConfig>) {
+        let mut places = self.known();
+        if places.known != known {
+            *places = KnownAddresses { known, announced: None };
+            self.moved.notify_one();
+        }
+    }
+
+    /// Notes the address that the server announces.
+    pub(super) fn called_from(&self, there: &ServerAddress) {
+        if there.host.is_empty() || self.current().is_some() {
+            return;
+        }
+        let host = there.host.clone();
+        let peer = there.peer;
+        let client = there.client;
+        self.known().announced = Some(NodeConfig { node_id: self.node_id, host, peer, client });
+        self.moved.notify_one();
+    }
+
+    /// The addresses to try, each once. The one that the server announced is the newest and comes
+    /// first.
+    pub(super) fn addresses(&self, names: &Resolver) -> Vec<SocketAddr> {
+        let places = self.known();
+        let mut all: Vec<SocketAddr> = Vec::new();
+        for place in places.announced.iter().chain(&places.known) {
+            for ip in names.addresses(&place.host) {
+                let address = SocketAddr::new(ip, place.peer);
+                if !all.contains(&address) {
+                    all.push(address);
+                }
+            }
+        }
+        all
+    }
+}

@@ -1,0 +1,285 @@
+//! Sends a snapshot to a follower that lacks entries which the log no longer holds: first the
+//! history, only above the follower's position if the hashes there agree, then the rest of the
+//! state.
+
+use super::context::{NodeContext, node_id_of};
+use super::peers::Mesh;
+use super::snapshot_source::{
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, StoredHistory,
+};
+use super::state_machine::{Snapshot, SnapshotData, stored_membership};
+use super::stop::StopSignal;
+use super::type_config::{self, RaftVote, plain_vote};
+use bytes::Bytes;
+use rustchat_chat::limits;
+use rustchat_store::{Store, StoreError};
+use rustchat_wire::peer::MessageKind;
+use rustchat_wire::raft::{Membership, SnapshotDone, SnapshotOffer, SnapshotRows, SnapshotWanted};
+use rustchat_wire::record::{Checkpoint, Row, Table};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Deadline for the receiver to write a page.
+const PAGE_TIME: Duration = Duration::from_secs(10);
+/// Deadline for the receiver to install the snapshot.
+const INSTALL_TIME: Duration = Duration::from_secs(60);
+
+/// Sends this node's current state to the member `target`, and returns that member's vote.
+///
+/// # Errors
+/// Why the snapshot was not delivered. Nothing of it is visible to the receiver then.
+pub(super) async fn send(
+    ctx: &Arc<NodeContext>,
+    target: u64,
+    vote: RaftVote,
+    data: SnapshotData,
+) -> Result<RaftVote, String> {
+    let mesh = ctx.mesh().ok_or("not connected")?;
+    let node_id = node_id_of(target);
+    if mesh.peers().borrow().get(&node_id).map(|hello| hello.raft_id) != Some(target) {
+        return Err("not connected".into());
+    }
+    let on_error = |error| match error {
+        SourceError::Store(error) => ctx.stop.stop_for_store(error).to_string(),
+        SourceError::NotNow(why) => why,
+    };
+    let opened = match ctx.snapshot_source.get() {
+        Some(source) => source.open(target).await,
+        None => of_own_store(ctx, data).await,
+    };
+    let OutgoingSnapshot { checkpoint, state, history } = opened.map_err(on_error)?;
+    let offer = offer(&checkpoint, &vote)?;
+    let kind = MessageKind::SnapshotOffer;
+    let wanted = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).await?;
+    let wanted = SnapshotWanted::decode(wanted).map_err(|e| e.to_string())?;
+    let mut pages =
+        SnapshotPages::new(&*ctx.store, &wanted, history, state).await.map_err(on_error)?;
+    tracing::info!(seat = node_id, upto = offer.last.index, all = pages.all, "sending a snapshot");
+    loop {
+        let page = pages
+            .next()
+            .await
+            .map_err(on_error)?
+            .ok_or("the receiver did not install the snapshot")?;
+        let deadline = if page.last { INSTALL_TIME } else { PAGE_TIME };
+        let done = call(&mesh, node_id, MessageKind::SnapshotRows, page.encode(), deadline).await?;
+        let done = SnapshotDone::decode(done).map_err(|e| e.to_string())?;
+        if let Some(error) = done.error {
+            return Err(error);
+        }
+        if let Some(vote) = done.vote {
+            return Ok(type_config::vote(vote));
+        }
+    }
+}
+
+async fn of_own_store(
+    ctx: &NodeContext,
+    data: SnapshotData,
+) -> Result<OutgoingSnapshot, SourceError> {
+    let pin = ctx.store.upkeep().pin().await;
+    let (checkpoint, state) = match data {
+        SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
+        SnapshotData::Local(machine) => {
+            let machine = machine.lock().await;
+            (machine.checkpoint(), machine.state_rows())
+        }
+    };
+    if state.iter().any(|row| row.table == Table::Shards) {
+        return Err(SourceError::NotNow("the server is still starting".into()));
+    }
+    let upto = checkpoint.applied.map_or(0, |id| id.index);
+    let history = Box::new(StoredHistory::new(Arc::clone(&ctx.store), pin, upto));
+    Ok(OutgoingSnapshot { checkpoint, state, history })
+}
+
+pub(super) fn offer(checkpoint: &Checkpoint, vote: &RaftVote) -> Result<SnapshotOffer, String> {
+    Ok(SnapshotOffer {
+        vote: plain_vote(vote),
+        last: checkpoint.applied.ok_or("there is no state yet")?,
+        membership: Membership::decode(checkpoint.membership.clone()).map_err(|e| e.to_string())?,
+        membership_id: checkpoint.membership_id,
+        hash: checkpoint.hash,
+    })
+}
+
+async fn call(
+    mesh: &Mesh,
+    node_id: u32,
+    kind: MessageKind,
+    payload: Bytes,
+    deadline: Duration,
+) -> Result<Bytes, String> {
+    mesh.call(node_id, kind, payload, deadline).await.map_err(|e| e.to_string())
+}
+
+/// The pages of a snapshot, in order. Page 0 is empty and tells the receiver whether to drop its
+/// history. The last page has the end of the state.
+pub(super) struct SnapshotPages {
+    session: u64,
+    number: u64,
+    all: bool,
+    /// `None` once all of it is sent.
+    history: Option<Box<dyn HistoryPages>>,
+    state: std::vec::IntoIter<Row>,
+    ended: bool,
+}
+
+impl SnapshotPages {
+    /// The pages of a snapshot for a receiver that answered `wanted`.
+    ///
+    /// # Errors
+    /// The history cannot be read.
+    pub(super) async fn new(
+        store: &dyn Store,
+        wanted: &SnapshotWanted,
+        mut history: Box<dyn HistoryPages>,
+        state: Vec<Row>,
+    ) -> Result<Self, SourceError> {
+        let ours = match wanted.above {
+            Some(above) => store.hash_at(above).await?,
+            None => None,
+        };
+        let receiver = ReceiverPosition {
+            applied: wanted.above.unwrap_or(0),
+            has_same_hash: ours.map(|ours| ours == wanted.hash),
+        };
+        let after = history.start(receiver).await?;
+        Ok(Self {
+            session: wanted.session,
+            number: 0,
+            all: after.is_none(),
+            history: Some(history),
+            state: state.into_iter(),
+            ended: false,
+        })
+    }
+
+    /// The next page; `None` after the last.
+    ///
+    /// # Errors
+    /// The history cannot be read.
+    pub(super) async fn next(&mut self) -> Result<Option<SnapshotRows>, SourceError> {
+        if self.ended {
+            return Ok(None);
+        }
+        let rows = if self.number == 0 { Vec::new() } else { self.rows().await? };
+        self.ended = self.history.is_none() && self.state.len() == 0;
+        let page = SnapshotRows {
+            session: self.session,
+            number: self.number,
+            rows,
+            all: self.all,
+            last: self.ended,
+        };
+        self.number += 1;
+        Ok(Some(page))
+    }
+
+    async fn rows(&mut self) -> Result<Vec<Row>, SourceError> {
+        if let Some(history) = &mut self.history {
+            if let Some(rows) = history.next().await? {
+                return Ok(rows);
+            }
+            self.history = None;
+        }
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        while bytes < limits::SNAPSHOT_PAGE {
+            let Some(row) = self.state.next() else { break };
+            bytes += row.key.len() + row.value.len();
+            rows.push(row);
+        }
+        Ok(rows)
+    }
+}
+
+/// The receiving side. There is at most one transfer at a time, the newest.
+#[derive(Default)]
+pub(super) struct SnapshotReceiver {
+    sessions: u64,
+    current: Option<IncomingSnapshot>,
+}
+
+struct IncomingSnapshot {
+    session: u64,
+    from: u32,
+    offer: SnapshotOffer,
+    next: u64,
+    state: Vec<Row>,
+}
+
+impl SnapshotReceiver {
+    /// Handles a leader's offer: ends an older transfer, and answers with this node's position.
+    pub(super) fn offered(
+        &mut self,
+        from: u32,
+        offer: SnapshotOffer,
+        checkpoint: &Checkpoint,
+    ) -> SnapshotWanted {
+        self.sessions += 1;
+        let session = self.sessions;
+        self.current = Some(IncomingSnapshot { session, from, offer, next: 0, state: Vec::new() });
+        SnapshotWanted {
+            above: checkpoint.applied.map(|id| id.index),
+            hash: checkpoint.hash,
+            session,
+        }
+    }
+
+    /// Handles a page. History goes into the store, still invisible. The last page returns the
+    /// snapshot, to be installed.
+    ///
+    /// # Errors
+    /// The reason, for the sender. The transfer is over, and an error of the store also stops the
+    /// node.
+    pub(super) async fn page(
+        &mut self,
+        store: &dyn Store,
+        stop: &StopSignal,
+        from: u32,
+        page: SnapshotRows,
+    ) -> Result<Option<(RaftVote, Snapshot)>, String> {
+        let mut receiving = self.current.take().ok_or("no transfer is open")?;
+        let expected = (receiving.session, receiving.from, receiving.next);
+        if expected != (page.session, from, page.number) {
+            return Err("the transfer was replaced by another".into());
+        }
+        receiving.next += 1;
+        let failed = |e: StoreError| stop.stop_for_store(e).to_string();
+        if page.number == 0 {
+            store.begin_import(page.all).await.map_err(failed)?;
+        }
+        let (history, state): (Vec<_>, Vec<_>) =
+            page.rows.into_iter().partition(|row| is_history(row.table));
+        if !history.is_empty() {
+            store.import(history).await.map_err(failed)?;
+        }
+        receiving.state.extend(state);
+        if page.last {
+            return receiving.finish(stop).map(Some);
+        }
+        self.current = Some(receiving);
+        Ok(None)
+    }
+}
+
+impl IncomingSnapshot {
+    fn finish(self, stop: &StopSignal) -> Result<(RaftVote, Snapshot), String> {
+        let checkpoint = Checkpoint {
+            applied: Some(self.offer.last),
+            hash: self.offer.hash,
+            membership: self.offer.membership.encode(),
+            membership_id: self.offer.membership_id,
+        };
+        let last_membership = stored_membership(&checkpoint, stop).map_err(|e| e.to_string())?;
+        let last_log_id = Some(type_config::log_id(self.offer.last));
+        let meta = type_config::RaftSnapshotMeta { last_log_id, last_membership };
+        let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(checkpoint, self.state) };
+        Ok((type_config::vote(self.offer.vote), snapshot))
+    }
+}
+
+fn is_history(table: Table) -> bool {
+    matches!(table, Table::History | Table::SentIndex | Table::HistoryIndex | Table::Exports)
+}

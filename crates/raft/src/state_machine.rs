@@ -1,0 +1,294 @@
+//! openraft's state machine on top of a [`Machine`]: applies entries, and builds and installs
+//! snapshots.
+
+use super::stop::StopSignal;
+use super::type_config::{
+    self, RaftEntry, RaftLogId, RaftMembership, RaftSnapshotMeta, RaftStoredMembership, TypeConfig,
+};
+use super::{Committed, Machine};
+use futures::{Stream, TryStreamExt as _};
+use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, alias};
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use rustchat_store::{Store, StoreError};
+use rustchat_wire::raft::{Batch, Membership};
+use rustchat_wire::record::{Checkpoint, LogId, Row};
+use std::io;
+use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+use tokio::sync::{Mutex, MutexGuard, watch};
+
+/// Snapshot data as openraft passes it around.
+pub(super) enum SnapshotData {
+    /// This node's own state, read when it is needed.
+    Local(Arc<Mutex<Box<dyn Machine>>>),
+    /// A received snapshot. Its history is in the store already, but not visible.
+    Received(Checkpoint, Vec<Row>),
+}
+
+pub(super) type Snapshot = alias::SnapshotOf<TypeConfig, SnapshotData>;
+
+/// Progress and facts of the applied state, for the rest of the node.
+#[derive(Debug)]
+pub(super) struct Applied {
+    last: watch::Sender<Option<LogId>>,
+    facts: StdMutex<AppliedFacts>,
+}
+
+/// Facts that change only when entries are applied.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct AppliedFacts {
+    /// The cluster's ID and generation, once it is founded.
+    pub identity: Option<(ClusterId, u64)>,
+    /// The format of the state.
+    pub format: u32,
+    /// The time of the last batch, in milliseconds of UNIX time. The next batch gets a later one.
+    pub time_ms: u64,
+}
+
+impl Applied {
+    pub(super) fn last(&self) -> Option<LogId> {
+        *self.last.borrow()
+    }
+
+    pub(super) fn facts(&self) -> AppliedFacts {
+        *self.facts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits until `index` is applied; false when the node is gone.
+    pub(super) async fn wait(&self, index: u64) -> bool {
+        let mut last = self.last.subscribe();
+        last.wait_for(|id| id.is_some_and(|id| id.index >= index)).await.is_ok()
+    }
+
+    fn set(&self, machine: &dyn Machine, stamped: Option<u64>) {
+        {
+            let mut known = self.facts.lock().unwrap_or_else(PoisonError::into_inner);
+            known.identity = machine.identity();
+            known.format = machine.format();
+            known.time_ms = known.time_ms.max(machine.time_ms()).max(stamped.unwrap_or_default());
+        }
+        self.last.send_replace(machine.checkpoint().applied);
+    }
+}
+
+pub(super) struct StateMachine {
+    machine: Arc<Mutex<Box<dyn Machine>>>,
+    applied: Arc<Applied>,
+    store: Arc<dyn Store>,
+    stop: StopSignal,
+}
+
+impl StateMachine {
+    /// `store` holds the state of `machine`.
+    pub(super) fn new(machine: Box<dyn Machine>, store: Arc<dyn Store>, stop: StopSignal) -> Self {
+        let known = AppliedFacts {
+            identity: machine.identity(),
+            format: machine.format(),
+            time_ms: machine.time_ms(),
+        };
+        let applied = Applied {
+            last: watch::Sender::new(machine.checkpoint().applied),
+            facts: StdMutex::new(known),
+        };
+        Self { machine: Arc::new(Mutex::new(machine)), applied: Arc::new(applied), store, stop }
+    }
+
+    pub(super) fn applied(&self) -> Arc<Applied> {
+        Arc::clone(&self.applied)
+    }
+
+    /// Resolves when the write in progress, if any, has ended. After [`StopSignal::end`] no other
+    /// write follows it.
+    pub(super) fn write_finished(&self) -> impl Future<Output = ()> + Send + use<> {
+        let machine = Arc::clone(&self.machine);
+        async move { drop(machine.lock().await) }
+    }
+
+    /// Locks the machine for a write. Fails if the store was found unavailable or the node has
+    /// stopped, because the state must not get ahead of a log that accepts nothing any more.
+    async fn writable(&self) -> io::Result<MutexGuard<'_, Box<dyn Machine>>> {
+        let machine = self.machine.lock().await;
+        if self.stop.has_ended() {
+            return Err(io::Error::other("the server has stopped"));
+        }
+        if let Err(error) = self.stop.check_store() {
+            drop(machine);
+            self.stop.wait_for_end().await;
+            return Err(error);
+        }
+        Ok(machine)
+    }
+
+    /// Applies a page of entries as one write, then notifies their responders.
+    async fn apply_page(&self, page: &mut ApplyBatch) -> io::Result<()> {
+        let entries = std::mem::take(&mut page.entries);
+        if entries.is_empty() {
+            return Ok(());
+        }
+        let mut machine = self.writable().await?;
+        if let Err(error) = machine.apply(entries).await {
+            drop(machine);
+            return Err(self.stop.stop_for_store_and_wait(error).await);
+        }
+        self.applied.set(machine.as_ref(), page.at_ms.take());
+        drop(machine);
+        page.responders.drain(..).for_each(|responder| responder.send(()));
+        page.bytes = 0;
+        Ok(())
+    }
+
+    async fn meta(&self) -> io::Result<Option<RaftSnapshotMeta>> {
+        let checkpoint = self.machine.lock().await.checkpoint();
+        let Some(id) = checkpoint.applied else { return Ok(None) };
+        let last_membership = stored_membership(&checkpoint, &self.stop)?;
+        Ok(Some(RaftSnapshotMeta { last_log_id: Some(type_config::log_id(id)), last_membership }))
+    }
+}
+
+/// Entries that are applied together.
+#[derive(Default)]
+struct ApplyBatch {
+    entries: Vec<Committed>,
+    responders: Vec<ApplyResponder<TypeConfig>>,
+    bytes: usize,
+    at_ms: Option<u64>,
+}
+
+impl ApplyBatch {
+    fn add(
+        &mut self,
+        entry: &RaftEntry,
+        responder: Option<ApplyResponder<TypeConfig>>,
+        stop: &StopSignal,
+    ) -> io::Result<()> {
+        let id = type_config::plain_id(&entry.log_id);
+        let mut committed = Committed { id, at_ms: 0, items: Vec::new(), membership: None };
+        match &entry.payload {
+            EntryPayload::Blank => {}
+            EntryPayload::Normal(data) => {
+                let batch = Batch::decode(data.0.clone()).map_err(|e| {
+                    stop.stop_for_store(StoreError::Corrupt(format!(
+                        "log entry {} holds {e}",
+                        id.index
+                    )))
+                })?;
+                self.bytes += data.0.len();
+                self.at_ms = Some(batch.at_ms);
+                (committed.at_ms, committed.items) = (batch.at_ms, batch.items);
+            }
+            EntryPayload::Membership(m) => {
+                committed.membership = Some(type_config::plain_membership(m).encode());
+            }
+        }
+        self.entries.push(committed);
+        self.responders.extend(responder);
+        Ok(())
+    }
+
+    fn full(&self) -> bool {
+        self.entries.len() >= limits::APPLY_ENTRIES || self.bytes >= limits::APPLY_BYTES
+    }
+}
+
+/// The membership in a checkpoint.
+pub(super) fn stored_membership(
+    checkpoint: &Checkpoint,
+    stop: &StopSignal,
+) -> io::Result<RaftStoredMembership> {
+    let Some(id) = checkpoint.membership_id else { return Ok(RaftStoredMembership::default()) };
+    let plain = Membership::decode(checkpoint.membership.clone()).map_err(|e| {
+        stop.stop_for_store(StoreError::Corrupt(format!("the membership in the state is {e}")))
+    })?;
+    let membership: RaftMembership = type_config::membership(&plain);
+    Ok(RaftStoredMembership::new(Some(type_config::log_id(id)), membership))
+}
+
+impl RaftStateMachine<TypeConfig> for StateMachine {
+    type SnapshotData = SnapshotData;
+    type SnapshotBuilder = SnapshotBuilder;
+
+    async fn applied_state(
+        &mut self,
+    ) -> Result<(Option<RaftLogId>, RaftStoredMembership), io::Error> {
+        let checkpoint = self.machine.lock().await.checkpoint();
+        Ok((
+            checkpoint.applied.map(type_config::log_id),
+            stored_membership(&checkpoint, &self.stop)?,
+        ))
+    }
+
+    async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>
+    where
+        Strm: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
+    {
+        let mut page = ApplyBatch::default();
+        while let Some((entry, responder)) = entries.try_next().await? {
+            page.add(&entry, responder, &self.stop)?;
+            if page.full() {
+                self.apply_page(&mut page).await?;
+            }
+        }
+        self.apply_page(&mut page).await
+    }
+
+    async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+        SnapshotBuilder {
+            meta: self.meta().await,
+            machine: Arc::clone(&self.machine),
+            store: Arc::clone(&self.store),
+            stop: self.stop.clone(),
+        }
+    }
+
+    async fn install_snapshot(
+        &mut self,
+        _: &RaftSnapshotMeta,
+        snapshot: SnapshotData,
+    ) -> Result<(), io::Error> {
+        let (checkpoint, rows) = match snapshot {
+            SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
+            SnapshotData::Local(machine) => {
+                let machine = machine.lock().await;
+                (machine.checkpoint(), machine.state_rows())
+            }
+        };
+        let mut machine = self.writable().await?;
+        let installed = match self.store.install(checkpoint, rows).await {
+            Ok(()) => machine.reload().await,
+            failed => failed,
+        };
+        if let Err(error) = installed {
+            drop(machine);
+            return Err(self.stop.stop_for_store_and_wait(error).await);
+        }
+        self.applied.set(machine.as_ref(), None);
+        Ok(())
+    }
+
+    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
+        let snapshot = SnapshotData::Local(Arc::clone(&self.machine));
+        Ok(self.meta().await?.map(|meta| Snapshot { meta, snapshot }))
+    }
+}
+
+/// Builds snapshots by making the state durable. Nothing else is needed, because a snapshot is read
+/// from the current state when it is sent.
+pub(super) struct SnapshotBuilder {
+    meta: io::Result<Option<RaftSnapshotMeta>>,
+    machine: Arc<Mutex<Box<dyn Machine>>>,
+    store: Arc<dyn Store>,
+    stop: StopSignal,
+}
+
+impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
+    type SnapshotData = SnapshotData;
+
+    async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
+        let meta = std::mem::replace(&mut self.meta, Ok(None))?.unwrap_or_default();
+        if let Err(error) = self.store.persist().await {
+            return Err(self.stop.stop_for_store_and_wait(error).await);
+        }
+        Ok(Snapshot { meta, snapshot: SnapshotData::Local(Arc::clone(&self.machine)) })
+    }
+}

@@ -1,0 +1,273 @@
+//! Keeps the node's status up to date, and records changes of the leader and of the membership as
+//! events.
+
+use super::context::{LEASE, NodeContext, node_id_of};
+use super::events::EventBuilder;
+use super::leadership::{LeaderFacts, LeaderHistory};
+use super::types::{ElectionCounts, EventKind};
+use super::{NodeStatus, Role};
+use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::{Instant as _, RaftMetrics, ServerState};
+use rustchat_chat::limits;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::message::ServerAddress;
+use rustchat_wire::raft::Member;
+use rustchat_wire::status::{MemberView, PeerView};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+
+/// Maximum age of the status.
+const MAX_AGE: Duration = Duration::from_millis(50);
+/// Minimum time between two updates, whatever happens.
+const MIN_INTERVAL: Duration = Duration::from_millis(5);
+
+/// Keeps `status` fresh for as long as the node runs.
+pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>) {
+    let mut history = LeaderHistory::default();
+    let mut members = Vec::new();
+    loop {
+        let change = next_change(&ctx);
+        ctx.conditions.update_room(&ctx);
+        let mut now = current(&ctx);
+        follow(&ctx, &mut history, &mut now);
+        if now.members != members {
+            note_members(&ctx, &members, &now);
+            members.clone_from(&now.members);
+        }
+        note_acknowledged(&ctx);
+        status.send_if_modified(|old| {
+            let changed = *old != now;
+            *old = now;
+            changed
+        });
+        tokio::time::sleep(MIN_INTERVAL).await;
+        drop(tokio::time::timeout(MAX_AGE, change).await);
+    }
+}
+
+/// Completes once something that the status shows has changed since this call.
+fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
+    let mut metrics = ctx.raft().map(|raft| raft.metrics());
+    let peers = ctx.mesh().map(|mesh| mesh.peers());
+    // openraft hands out clones of a receiver that nobody reads, so a clone starts with an unseen
+    // value. Mark it as seen.
+    if let Some(metrics) = &mut metrics {
+        drop(metrics.borrow_and_update());
+    }
+    async move {
+        tokio::select! {
+            Some(()) = async { metrics?.changed().await.ok() } => {}
+            Some(()) = async { peers?.changed().await.ok() } => {}
+            () = ctx.status_changed.notified() => {}
+        }
+    }
+}
+
+/// The node's current status.
+pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
+    let mut status = NodeStatus {
+        // Until the cluster is founded, the servers of `nodes.conf` count as voters.
+        role: if ctx.config.rejoin { Role::Learner } else { Role::Follower },
+        vote: ctx.store.vote().filter(|v| v.term > 0).map(|v| node_id_of(v.node)),
+        term: ctx.store.vote().map_or(0, |v| v.term),
+        last: ctx.store.bounds().last,
+        applied: ctx.applied.last().map_or(0, |id| id.index),
+        raft_id: ctx.raft_id(),
+        stopped: ctx.stop.reason().map(|reason| reason.to_string()),
+        voters: u32::try_from(ctx.config.nodes.len()).unwrap_or_default(),
+        ..NodeStatus::default()
+    };
+    let live = ctx.live();
+    status.live = u32::try_from(live.len()).unwrap_or_default();
+    status.peers = peers(ctx, &live);
+    status.said = ctx.reported_addresses();
+    status.draining = ctx.draining();
+    status.log_bytes = ctx.log_size.since_snapshot();
+    status.room = ctx.conditions.room();
+    let time = ctx.conditions.time(ctx);
+    status.clock_off_s = time.off.map(|ms| ms / 1000);
+    let ahead = ctx.applied.facts().time_ms.saturating_sub(time.now_ms());
+    status.log_ahead_s = Some(ahead / 1000).filter(|s| *s > limits::CLOCK_JUMP.as_secs());
+    if let Some(metrics) = ctx.metrics() {
+        running(ctx, &metrics, &mut status);
+    }
+    status
+}
+
+/// The other servers, as the mesh sees them.
+fn peers(ctx: &NodeContext, live: &BTreeSet<u64>) -> Vec<PeerView> {
+    let mesh = ctx.mesh();
+    let refusals = mesh.as_ref().map(|mesh| mesh.refusals().borrow().clone()).unwrap_or_default();
+    let ms = |age: Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+    let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+    let view = |node_id: u32| {
+        let health = mesh.as_ref().and_then(|mesh| mesh.health(node_id));
+        PeerView {
+            seat: node_id,
+            live: live.iter().any(|id| node_id_of(*id) == node_id),
+            heard_ms: health.map(|health| ms(health.heard.elapsed())),
+            round_trip_us: health.and_then(|health| health.round_trip).map(us),
+            matched: None,
+            refusal: refusals.get(&node_id).map(|r| r.reason.text.clone()).unwrap_or_default(),
+        }
+    };
+    // A server that is in nodes.conf only is listed only while it is connected.
+    let members = ctx.membership();
+    let member = |view: &PeerView| match &members {
+        Some(members) if members.nodes().next().is_some() => {
+            view.live || members.nodes().any(|(id, _)| node_id_of(*id) == view.seat)
+        }
+        _ => true,
+    };
+    let node_ids: BTreeSet<u32> = ctx.nodes().into_iter().map(|node| node.node_id).collect();
+    node_ids
+        .into_iter()
+        .filter(|node_id| *node_id != ctx.config.node_id)
+        .map(view)
+        .filter(member)
+        .collect()
+}
+
+fn running(
+    ctx: &NodeContext,
+    metrics: &RaftMetrics<super::type_config::TypeConfig>,
+    status: &mut NodeStatus,
+) {
+    let index = |id: &Option<super::type_config::RaftLogId>| id.map_or(0, |id| id.index);
+    // openraft's metrics are updated a moment after it has voted.
+    let voted_since = status.term > metrics.current_term;
+    status.term = status.term.max(metrics.current_term);
+    let voters: Vec<u64> = metrics.membership_config.voter_ids().collect();
+    if !voters.is_empty() {
+        status.role = match metrics.state {
+            // The node has voted in a newer term since openraft reported this state.
+            ServerState::Leader | ServerState::Candidate if voted_since => Role::Follower,
+            ServerState::Leader => Role::Leader,
+            ServerState::Candidate => Role::Candidate,
+            ServerState::Follower => Role::Follower,
+            ServerState::Learner | ServerState::Shutdown => Role::Learner,
+        };
+        let live = ctx.live();
+        let heard = voters.iter().filter(|id| live.contains(id)).count();
+        status.voters = u32::try_from(voters.len()).unwrap_or_default();
+        status.live = u32::try_from(heard).unwrap_or_default();
+    }
+    status.commit = index(&metrics.local_committed);
+    status.snapshot = index(&metrics.snapshot);
+    status.members = members(metrics);
+    if status.role == Role::Follower && ctx.is_pre_candidate() {
+        status.role = Role::PreCandidate;
+    }
+    for peer in &mut status.peers {
+        let matched = metrics.replication.as_ref().and_then(|all| {
+            let newest = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.seat)?;
+            newest.1.map(|id| id.index)
+        });
+        peer.matched = matched;
+    }
+    let ms = |age: Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+    if status.role == Role::Leader {
+        let age = if voters.len() == 1 {
+            Some(Duration::ZERO)
+        } else {
+            metrics.last_quorum_acked.map(|at| at.elapsed())
+        };
+        status.quorum_ack_age_ms = age.map(ms);
+        status.leads_with_quorum = age.is_some_and(|age| age < LEASE);
+        // A leader without a majority does not count.
+        status.leader = Some(ctx.config.node_id).filter(|_| status.leads_with_quorum);
+    } else {
+        let silence = ctx.leader_silence();
+        status.heartbeat_age_ms = silence.map(ms);
+        let fresh = silence.is_some_and(|age| age < LEASE);
+        let other = metrics.current_leader.filter(|id| *id != ctx.raft_id());
+        status.leader = other.filter(|_| fresh && !voted_since).map(node_id_of);
+    }
+}
+
+fn members(metrics: &RaftMetrics<super::type_config::TypeConfig>) -> Vec<MemberView> {
+    let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
+    let view = |(id, node): (&u64, &Member)| MemberView {
+        raft_id: *id,
+        server: ServerAddress {
+            seat: node.node_id,
+            host: node.host.clone(),
+            client: node.client,
+            peer: node.peer,
+        },
+        voter: voters.contains(id),
+        held: node.held,
+    };
+    metrics.membership_config.nodes().map(view).collect()
+}
+
+/// Records changes of the leader, and adds the election statistics to the status.
+fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) {
+    let events = &ctx.events;
+    let facts = LeaderFacts {
+        now_ms: now_ms(),
+        silence: ctx.leader_silence(),
+        why: ctx.why_no_leader(),
+        campaigned: events.campaigned(now.term),
+    };
+    if let Some(term) = ctx.transferred_term() {
+        history.note_transfer(term);
+    }
+    let (notes, counts) = history.on_status(ctx.config.node_id, now, facts, Instant::now());
+    if let Some(node_id) = now.leader {
+        ctx.note_leader(node_id);
+    }
+    if now.role == Role::Leader {
+        // A single voter is elected without asking for votes.
+        events.asks_for_votes(now.term);
+    }
+    if notes.iter().any(EventBuilder::is_new_leader) {
+        events.end_campaign();
+    }
+    for note in notes {
+        events.note(note);
+    }
+    let (started, refused) = events.counts();
+    now.elections = ElectionCounts { started, refused, ..counts };
+}
+
+/// Records changes of the membership.
+fn note_members(ctx: &NodeContext, before: &[MemberView], now: &NodeStatus) {
+    let of = |members: &[MemberView], id| members.iter().find(|m| m.raft_id == id).cloned();
+    let note = |member: &MemberView, what: &str| {
+        let text = format!("server {} (Raft ID {}) {what}", member.server.seat, member.raft_id);
+        let note = EventBuilder::new(now.term, EventKind::Member).peer(member.server.seat);
+        ctx.events.note(note.text(text));
+    };
+    // Members that were known when this node started are not reported.
+    for member in now.members.iter().filter(|_| !before.is_empty()) {
+        match of(before, member.raft_id) {
+            None if member.voter => note(member, "is a voter"),
+            None => note(member, "is a learner"),
+            Some(old) if !old.voter && member.voter => note(member, "was promoted: it votes"),
+            Some(old) if old.voter && !member.voter => note(member, "no longer votes"),
+            Some(_) => {}
+        }
+    }
+    for member in before.iter().filter(|member| of(&now.members, member.raft_id).is_none()) {
+        note(member, "is no longer a member");
+    }
+}
+
+/// On the leader, records which committed entries the other servers have acknowledged, to detect a
+/// server that comes back with fewer.
+fn note_acknowledged(ctx: &NodeContext) {
+    let Some(raft) = ctx.raft() else { return };
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let (Some(all), Some(commit)) = (&metrics.replication, metrics.cluster_committed) else {
+        return;
+    };
+    for (id, matched) in all {
+        if let Some(matched) = matched {
+            ctx.note_acknowledged(*id, matched.index.min(commit.index));
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! When there is an election, and when there is none.
+
+use super::cluster::{Backend, Cluster, poll_pause};
+use crate::types::{EventKind, NodeEvent};
+use crate::{RaftConfig, Role};
+use std::time::{Duration, Instant};
+
+/// Checks for `time` that no vote is requested and no term changes.
+async fn nothing_happens(cluster: &Cluster, time: Duration) {
+    let terms = || -> Vec<_> {
+        cluster.nodes.keys().map(|s| (cluster.status(*s).term, cluster.status(*s).vote)).collect()
+    };
+    let asked = || -> usize {
+        let asks = [EventKind::PreVoteRequested, EventKind::VoteRequested, EventKind::Timeout];
+        let all = cluster.nodes.keys().flat_map(|s| cluster.node(*s).events());
+        all.filter(|e| asks.contains(&e.kind)).count()
+    };
+    let term = terms();
+    let before = asked();
+    let end = Instant::now() + time;
+    while Instant::now() < end {
+        assert_eq!(terms(), term, "the term or the vote changed");
+        assert_eq!(asked(), before, "a vote was asked for");
+        poll_pause().await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn there_is_no_election_until_a_majority_is_up() {
+    let mut cluster = Cluster::new(Backend::Memory, 5);
+    cluster.start(2).await;
+    cluster.start(5).await;
+    cluster.until(2, "a connection", |s| s.live == 2).await;
+    nothing_happens(&cluster, Duration::from_secs(3)).await;
+    cluster.start(4).await;
+    cluster.leader().await;
+    cluster.commit_text(5, "with three of five").await;
+    cluster.start(1).await;
+    cluster.start(3).await;
+    cluster.commit_text(1, "with all").await;
+    cluster.agree().await;
+
+    cluster.stop_all().await;
+    cluster.start(1).await;
+    cluster.start(2).await;
+    cluster.until(1, "a connection", |s| s.live == 2).await;
+    nothing_happens(&cluster, Duration::from_secs(3)).await;
+    cluster.start(3).await;
+    cluster.leader().await;
+    cluster.commit_text(1, "after a full stop").await;
+    cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower() {
+    let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    let first = cluster.leader().await;
+    cluster.commit_text(first, "before").await;
+    cluster.kill(first).await;
+    let second = cluster.leader().await;
+    assert_ne!(first, second);
+    cluster.commit_text(second, "between").await;
+    cluster.start(first).await;
+    cluster.commit_text(first, "after").await;
+    cluster.agree().await;
+    assert_eq!(cluster.leader().await, second, "the restarted node caused no election");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_without_all_committed_entries_is_not_elected() {
+    let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    cluster.commit_text(1, "all have it").await;
+    cluster.kill(1).await;
+    cluster.leader().await;
+    cluster.commit_text(2, "the first does not").await;
+    cluster.agree().await;
+    cluster.stop_all().await;
+    // Node 1 campaigns first: a drained node that has heard a leader lately leaves that to others.
+    let drained = RaftConfig { draining: true, ..cluster.config(2, false) };
+    cluster.start_as(drained).await;
+    cluster.node(2).inner.ctx.note_leader_heard();
+    cluster.start(1).await;
+    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(1);
+    cluster.wait("node 1 is not refused", || cluster.node(2).events().iter().any(refused)).await;
+    cluster.node(2).inner.ctx.set_draining(false);
+    assert_eq!(cluster.leader().await, 2);
+    cluster.commit_text(1, "now all of it").await;
+    cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_leaves_hands_over_at_once() {
+    let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    // The successor needs the whole log, and the vote of the third node.
+    cluster.until_settled().await;
+    let first = cluster.leader().await;
+    cluster.commit_text(first, "before").await;
+    cluster.agree().await;
+    let term = cluster.status(first).term;
+    let begun = Instant::now();
+    cluster.node(first).shutdown().await;
+    cluster.nodes.remove(&first);
+    let second = cluster.leader().await;
+    assert!(begun.elapsed() < Duration::from_millis(1400), "nobody waited for a lease");
+    assert_eq!(cluster.status(second).term, term + 1);
+    cluster.commit_text(second, "after").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cluster_of_one_leads_at_once_also_after_a_restart() {
+    let mut cluster = Cluster::new(Backend::Embedded, 1);
+    for text in ["first", "second"] {
+        let begun = Instant::now();
+        cluster.start(1).await;
+        cluster.until(1, "leadership", |s| s.leads_with_quorum).await;
+        cluster.commit_text(1, text).await;
+        cluster.node(1).read_barrier().await.unwrap();
+        assert!(begun.elapsed() < Duration::from_secs(1), "{:?}", begun.elapsed());
+        cluster.kill(1).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_partitioned_leader_stops_reporting_that_it_leads() {
+    let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    let leader = cluster.leader().await;
+    cluster.commit_text(leader, "before").await;
+    for node_id in 1..=3 {
+        if node_id != leader {
+            cluster.kill(node_id).await;
+        }
+    }
+    cluster.until(leader, "the loss of the lease", |s| !s.leads_with_quorum).await;
+    assert_eq!(cluster.status(leader).role, Role::Leader);
+    assert!(cluster.node(leader).read_barrier().await.is_err(), "no quorum, no quorum read");
+}

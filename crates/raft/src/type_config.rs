@@ -1,0 +1,117 @@
+//! openraft's type configuration, and conversions between its types and the plain records of
+//! `wire`.
+
+use bytes::Bytes;
+use openraft::alias;
+use openraft::impls::leader_id_std;
+use openraft::vote::RaftLeaderId;
+use rustchat_wire::raft::{Entry, Member, Membership, Payload};
+use rustchat_wire::record::{LogId, Vote};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// An encoded batch: the application data of a log entry.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct LogData(pub Bytes);
+
+impl fmt::Debug for LogData {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} bytes", self.0.len())
+    }
+}
+
+impl fmt::Display for LogData {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}
+
+/// Type configuration for standard Raft: one leader per term. Raft IDs are never reused.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct TypeConfig;
+
+impl openraft::RaftTypeConfig for TypeConfig {
+    type D = LogData;
+    type R = ();
+    type NodeId = u64;
+    type Node = Member;
+    type Term = u64;
+    type LeaderId = leader_id_std::LeaderId<u64, u64>;
+    type Vote = openraft::Vote<Self::LeaderId>;
+    type Payload = openraft::EntryPayload<LogData, u64, Member>;
+    type Entry = openraft::Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
+    type Responder<T>
+        = super::batching::ProposalResponder<T>
+    where
+        T: Send + 'static;
+    type Batch<T>
+        = openraft::impls::InlineBatch<T>
+    where
+        T: Send + 'static;
+    type AsyncRuntime = openraft::TokioRuntime;
+    type ErrorSource = openraft::impls::BoxedErrorSource;
+}
+
+pub(super) type RaftLogId = alias::LogIdOf<TypeConfig>;
+pub(super) type RaftVote = alias::VoteOf<TypeConfig>;
+pub(super) type RaftEntry = alias::EntryOf<TypeConfig>;
+pub(super) type RaftMembership = openraft::Membership<u64, Member>;
+pub(super) type RaftStoredMembership = alias::StoredMembershipOf<TypeConfig>;
+pub(super) type RaftSnapshotMeta = alias::SnapshotMetaOf<TypeConfig>;
+
+pub(super) fn log_id(id: LogId) -> RaftLogId {
+    RaftLogId::new_term_index(id.term, id.index)
+}
+
+pub(super) fn plain_id(id: &RaftLogId) -> LogId {
+    LogId { term: id.leader_id.term, index: id.index }
+}
+
+pub(super) fn vote(vote: Vote) -> RaftVote {
+    let leader_id = leader_id_std::LeaderId::new(vote.term, vote.node);
+    RaftVote { leader_id, committed: vote.committed }
+}
+
+pub(super) fn plain_vote(vote: &RaftVote) -> Vote {
+    Vote { term: vote.leader_id.term, node: vote.leader_id.voted_for, committed: vote.committed }
+}
+
+/// Converts to openraft's membership, which has a member's Raft ID only as the key. openraft
+/// rejects a voter that is not a member, so such a voter gets an empty, unreachable member, and the
+/// conversion cannot fail.
+pub(super) fn membership(m: &Membership) -> RaftMembership {
+    let configs: Vec<BTreeSet<u64>> =
+        m.configs.iter().map(|ids| ids.iter().copied().collect()).collect();
+    let mut nodes: BTreeMap<u64, Member> =
+        m.members.iter().map(|m| (m.raft_id, Member { raft_id: 0, ..m.clone() })).collect();
+    for id in configs.iter().flatten() {
+        nodes.entry(*id).or_default();
+    }
+    RaftMembership::new(configs, nodes).unwrap_or_default()
+}
+
+pub(super) fn plain_membership(m: &RaftMembership) -> Membership {
+    let member = |(id, node): (&u64, &Member)| Member { raft_id: *id, ..node.clone() };
+    Membership {
+        configs: m.get_joint_config().iter().map(|ids| ids.iter().copied().collect()).collect(),
+        members: m.nodes().map(member).collect(),
+    }
+}
+
+pub(super) fn entry(entry: Entry) -> RaftEntry {
+    let payload = match entry.payload {
+        Payload::Blank => openraft::EntryPayload::Blank,
+        Payload::Batch(bytes) => openraft::EntryPayload::Normal(LogData(bytes)),
+        Payload::Membership(m) => openraft::EntryPayload::Membership(membership(&m)),
+    };
+    RaftEntry { log_id: log_id(entry.id), payload }
+}
+
+pub(super) fn plain_entry(entry: &RaftEntry) -> Entry {
+    let payload = match &entry.payload {
+        openraft::EntryPayload::Blank => Payload::Blank,
+        openraft::EntryPayload::Normal(data) => Payload::Batch(data.0.clone()),
+        openraft::EntryPayload::Membership(m) => Payload::Membership(plain_membership(m)),
+    };
+    Entry { id: plain_id(&entry.log_id), payload }
+}

@@ -1,0 +1,319 @@
+//! Derives the verdict on a cluster and the reasons for it from the nodes' status. Does no I/O; see
+//! [`super`].
+
+use super::links::{LinkCondition, LinkState};
+use super::reason::Reason;
+use super::{NodeReport, shards};
+use rustchat_chat::ids::ClusterId;
+use rustchat_wire::code::Role;
+use rustchat_wire::status::Status;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Reasons that a node may report about itself. Codes from newer versions are ignored; their
+/// meaning is in the node's `why` text.
+const SELF_REPORTED: [Reason; 13] = [
+    Reason::Diverged,
+    Reason::PoisonEntry,
+    Reason::ApplyBacklog,
+    Reason::ClockSkew,
+    Reason::DiskFull,
+    Reason::DiskLow,
+    Reason::Draining,
+    Reason::Learner,
+    Reason::LogAhead,
+    Reason::NoLeader,
+    Reason::SlowDisk,
+    Reason::StorageUnavailable,
+    Reason::TlsCertExpiring,
+];
+/// A leader that has not been confirmed by a majority for this long no longer counts as leader.
+const QUORUM_AGE: Duration = Duration::from_secs(3);
+/// Entries that a node may be behind before it counts as lagging.
+const LAG: u64 = 1000;
+/// How long a cluster without a leader counts as electing, before the verdict is that there is
+/// none. Three times the longest election timeout.
+const ELECTING: Duration = Duration::from_millis(4500);
+/// Tolerated difference between clocks, in milliseconds.
+pub const SKEW_MS: i64 = 1000;
+/// Certificates that expire within this time, in milliseconds, are reported: 30 days.
+const EXPIRING_MS: u64 = 30 * 24 * 3600 * 1000;
+/// This many leader changes within 15 minutes are too many. A rolling restart of three nodes causes
+/// three.
+const FLAPPING: u64 = 4;
+
+/// The state of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// No problems.
+    Healthy,
+    /// Messages are accepted, but there is at least one problem.
+    Degraded,
+    /// A majority is up and has been without a leader only for a moment.
+    Electing,
+    /// A majority is up but has no leader for longer than an election should take.
+    NoLeader,
+    NoQuorum,
+    /// Two nodes lead in the same term, which is a bug.
+    SplitView,
+    Unreachable,
+}
+
+impl Verdict {
+    /// The word used in JSON.
+    #[must_use]
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Healthy => "healthy",
+            Self::Degraded => "degraded",
+            Self::Electing => "electing",
+            Self::NoLeader => "no_leader",
+            Self::NoQuorum => "no_quorum",
+            Self::SplitView => "split_view",
+            Self::Unreachable => "unreachable",
+        }
+    }
+
+    /// The label used on the screen.
+    #[must_use]
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Healthy => "OK",
+            Self::Degraded => "DEGRADED",
+            Self::Electing => "ELECTING",
+            Self::NoLeader => "NO LEADER",
+            Self::NoQuorum => "NO QUORUM",
+            Self::SplitView => "SPLIT VIEW",
+            Self::Unreachable => "NO DATA",
+        }
+    }
+}
+
+/// The result of [`judge`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Judgement {
+    pub verdict: Verdict,
+    /// The reasons of the cluster and of all its nodes.
+    pub reasons: BTreeSet<Reason>,
+    /// The reasons that concern one node, by its index in the rows.
+    pub of_node: BTreeMap<usize, BTreeSet<Reason>>,
+    /// The leader's index in the rows.
+    pub leader: Option<usize>,
+    /// Number of voters in the cluster; `None` if no node answered.
+    pub voters: Option<u32>,
+    /// Number of voters that answered.
+    pub live: u32,
+}
+
+impl Judgement {
+    /// Number of voters in a majority.
+    #[must_use]
+    pub fn needed(&self) -> Option<u32> {
+        self.voters.map(|voters| voters / 2 + 1)
+    }
+
+    /// Number of voters that can still fail without losing the majority.
+    #[must_use]
+    pub fn can_lose(&self) -> Option<u32> {
+        self.needed().map(|needed| self.live.saturating_sub(needed))
+    }
+
+    /// Number of entries that the node at `index` is behind the leader.
+    #[must_use]
+    pub fn lag(&self, rows: &[NodeReport], index: usize) -> Option<u64> {
+        let leader = rows.get(self.leader?)?.fresh()?;
+        let status = rows.get(index)?.fresh()?;
+        Some(leader.commit.saturating_sub(status.applied))
+    }
+}
+
+/// Derives the verdict and the reasons from the nodes' status.
+#[must_use]
+pub fn judge(rows: &[NodeReport]) -> Judgement {
+    let statuses: Vec<&Status> = rows.iter().filter_map(NodeReport::fresh).collect();
+    let newest = newest(&statuses);
+    let mut judgement = Judgement {
+        verdict: Verdict::Unreachable,
+        reasons: BTreeSet::new(),
+        of_node: BTreeMap::new(),
+        leader: leader(rows),
+        voters: newest.map(|s| s.voters.max(1)),
+        live: live(&statuses, newest),
+    };
+    for index in 0..rows.len() {
+        let reasons = of_node(rows, index, &judgement, newest);
+        judgement.reasons.extend(&reasons);
+        judgement.of_node.insert(index, reasons);
+    }
+    let Some(needed) = judgement.needed() else { return judgement };
+    let enough = judgement.live >= needed;
+    if !enough {
+        judgement.reasons.insert(Reason::NoQuorum);
+    }
+    if judgement.leader.is_none() {
+        judgement.reasons.insert(Reason::NoLeader);
+    }
+    if statuses.iter().any(|s| s.elections.changes_15m >= FLAPPING) {
+        judgement.reasons.insert(Reason::Flapping);
+    }
+    let links = super::links::links(rows);
+    if links.iter().any(|link| link.state == LinkCondition::Stopped) {
+        judgement.reasons.insert(Reason::LinkStopped);
+    }
+    if links.iter().any(LinkState::is_down) {
+        judgement.reasons.insert(Reason::LinkDown);
+    }
+    if links.iter().any(|link| link.is_open() && link.has_undelivered) {
+        judgement.reasons.insert(Reason::LinkTurnedDown);
+    }
+    judgement.reasons.extend(shards::sharded(rows).into_iter().flat_map(shards::reasons));
+    if is_split(&statuses) {
+        judgement.reasons.insert(Reason::SplitView);
+    }
+    judgement.verdict = match (judgement.leader, enough) {
+        _ if judgement.reasons.contains(&Reason::SplitView) => Verdict::SplitView,
+        (_, false) => Verdict::NoQuorum,
+        (None, true) if leaderless(&statuses) <= ELECTING => Verdict::Electing,
+        (None, true) => Verdict::NoLeader,
+        (Some(_), true) if judgement.reasons.is_empty() => Verdict::Healthy,
+        (Some(_), true) => Verdict::Degraded,
+    };
+    judgement
+}
+
+/// The node whose view of the membership counts: the one that has applied most.
+fn newest<'a>(statuses: &[&'a Status]) -> Option<&'a Status> {
+    statuses.iter().copied().max_by_key(|s| (s.role != Role::Down, s.generation, s.applied, s.term))
+}
+
+/// Number of voters that answer.
+fn live(statuses: &[&Status], newest: Option<&Status>) -> u32 {
+    let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
+    let votes = |s: &Status| match members.iter().find(|m| m.raft_id == s.raft_id) {
+        Some(member) => member.voter,
+        None => members.is_empty() && s.role != Role::Learner,
+    };
+    let live = statuses.iter().filter(|s| s.role != Role::Down && votes(s)).count();
+    u32::try_from(live).unwrap_or(u32::MAX)
+}
+
+/// How long there has been no leader: the shortest time that any node reports.
+fn leaderless(statuses: &[&Status]) -> Duration {
+    let known = statuses.iter().filter(|s| s.role != Role::Down);
+    let shortest = known.filter_map(|s| s.elections.leaderless_ms).min();
+    Duration::from_millis(shortest.unwrap_or(0))
+}
+
+fn is_split(statuses: &[&Status]) -> bool {
+    let mut terms = BTreeSet::new();
+    statuses.iter().filter(|s| s.role == Role::Leader).any(|s| !terms.insert((s.cluster, s.term)))
+}
+
+/// The node that claims to lead in the highest term, if a majority still confirms it.
+fn leader(rows: &[NodeReport]) -> Option<usize> {
+    let says = |(index, row): (usize, &NodeReport)| {
+        let status = row.fresh().filter(|s| s.role == Role::Leader)?;
+        Some((status.term, index, status.quorum_ack_age_ms))
+    };
+    let (_, index, age) = rows.iter().enumerate().filter_map(says).max()?;
+    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(index)
+}
+
+fn of_node(
+    rows: &[NodeReport],
+    index: usize,
+    judgement: &Judgement,
+    newest: Option<&Status>,
+) -> BTreeSet<Reason> {
+    let mut reasons = BTreeSet::new();
+    let Some(row) = rows.get(index) else { return reasons };
+    let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
+    let Some(status) = row.fresh() else {
+        let own: Vec<_> = members.iter().filter(|m| row.seat == Some(m.server.seat)).collect();
+        // Without an ID it may be a removed server, unless a voter is missing.
+        let missing = judgement.voters.is_none_or(|voters| judgement.live < voters);
+        let unknown = row.seat.is_none() && missing;
+        if members.is_empty() || unknown || own.iter().any(|m| m.voter) {
+            reasons.insert(Reason::VoterDown);
+        } else if own.iter().any(|m| !m.held) {
+            // For example a member left over from a recovery. A learner whose promotion an
+            // administrator has deferred is no fault: it may not have been started yet.
+            reasons.insert(Reason::Learner);
+        }
+        return reasons;
+    };
+    let reports = |reason: &Reason| status.reasons.iter().any(|code| code == reason.code());
+    reasons.extend(SELF_REPORTED.into_iter().filter(reports));
+    compared(rows, status, &mut reasons);
+    if is_skewed(rows, row) {
+        reasons.insert(Reason::ClockSkew);
+    }
+    if !members.is_empty() && members.iter().all(|m| m.raft_id != status.raft_id) {
+        reasons.insert(Reason::Stray);
+    }
+    let left = |until: u64| until.saturating_sub(status.now_ms);
+    if status.certificate_until_ms.is_some_and(|until| left(until) < EXPIRING_MS) {
+        reasons.insert(Reason::CertExpiring);
+    }
+    if status.role == Role::Down {
+        return reasons;
+    }
+    if status.role == Role::Learner {
+        reasons.insert(Reason::Learner);
+    }
+    if status.leader.is_none() {
+        reasons.insert(Reason::NoLeader);
+    }
+    if judgement.lag(rows, index).is_some_and(|lag| lag > LAG) {
+        reasons.insert(Reason::Lagging);
+    }
+    if status.commit.saturating_sub(status.applied) > LAG {
+        reasons.insert(Reason::ApplyBacklog);
+    }
+    if is_partly_cut(rows, status) {
+        reasons.insert(Reason::PartialPartition);
+    }
+    reasons
+}
+
+/// Adds the reasons that only a comparison with other nodes shows.
+fn compared(rows: &[NodeReport], status: &Status, reasons: &mut BTreeSet<Reason>) {
+    let others = rows.iter().filter_map(NodeReport::fresh);
+    let anybody = |differs: &dyn Fn(&Status) -> bool| others.clone().any(differs);
+    let named = |s: &Status| s.cluster != ClusterId::default();
+    if named(status) && anybody(&|s| named(s) && s.cluster != status.cluster) {
+        reasons.insert(Reason::ClusterMismatch);
+    } else if named(status) && anybody(&|s| named(s) && s.generation != status.generation) {
+        reasons.insert(Reason::GenerationMismatch);
+    }
+    if anybody(&|s| s.version != status.version) {
+        reasons.insert(Reason::VersionSkew);
+    }
+    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.seat)) {
+        reasons.insert(Reason::LastCopy);
+    }
+    let same = |s: &Status| s.applied == status.applied && s.cluster == status.cluster;
+    let known = |s: &Status| !s.hash.is_empty() && !status.hash.is_empty();
+    if anybody(&|s| same(s) && known(s) && s.hash != status.hash) {
+        reasons.insert(Reason::Diverged);
+    }
+}
+
+/// Whether the node's clock is far from the median.
+fn is_skewed(rows: &[NodeReport], row: &NodeReport) -> bool {
+    let fresh = rows.iter().filter(|row| row.fresh().is_some());
+    let mut all: Vec<i64> = fresh.filter_map(|row| row.skew_ms).collect();
+    all.sort_unstable();
+    // With only two clocks there is no majority, so each is compared with the local clock.
+    let middle = if all.len() == 2 { 0 } else { all.get(all.len() / 2).copied().unwrap_or(0) };
+    row.skew_ms.is_some_and(|skew| (skew - middle).abs() > SKEW_MS)
+}
+
+/// Whether the node has no connection to another node that answers.
+fn is_partly_cut(rows: &[NodeReport], status: &Status) -> bool {
+    let up =
+        rows.iter().filter_map(NodeReport::fresh).filter(|s| s.role != Role::Down).map(|s| s.seat);
+    let mut missing =
+        up.filter(|node_id| *node_id != status.seat && !status.links.contains(node_id));
+    missing.next().is_some()
+}

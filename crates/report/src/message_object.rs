@@ -1,0 +1,100 @@
+//! A message as JSON, with the keys that scripts rely on: in `chat --json`, searches and exports.
+
+use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT};
+use serde::Serialize;
+
+/// One message. The keys are sorted.
+#[derive(Debug, Default, Serialize)]
+pub struct MessageObject<'a> {
+    /// Commit time, RFC 3339 in UTC.
+    pub at: String,
+    /// Conversation ID, formatted as in all other output.
+    pub conversation: String,
+    /// ID of the message that this one deletes; its own if it is deleted itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deletes: Option<String>,
+    /// ID of the message whose text this one replaces.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub edits: Option<String>,
+    /// The sender's name; empty if an administrator changed the room.
+    pub from: &'a str,
+    /// Message ID, the same on all servers and clients.
+    pub id: String,
+    /// A change of the room instead of a message, such as `joined`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<&'a str>,
+    /// ID of the message that this one is a reaction to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reacts: Option<String>,
+    /// ID of the message that this one answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_to: Option<String>,
+    /// Name of the room, as `#ops`; `None` in a direct conversation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub room: Option<&'a str>,
+    /// Position in the conversation, from 1.
+    pub seq: u64,
+    /// `None` if the body is not text.
+    pub text: Option<&'a str>,
+    /// Name of the other user, or of the room.
+    pub to: &'a str,
+}
+
+impl MessageObject<'_> {
+    /// Adds the message to which the body refers.
+    #[must_use]
+    pub fn referring(mut self, body: &Body) -> Self {
+        let message = body.refers_to.map(|id| id.to_string());
+        match body.kind {
+            _ if body.is_deleted() => self.deletes = Some(self.id.clone()),
+            KIND_DELETION => self.deletes = message,
+            KIND_EDIT => self.edits = message,
+            KIND_REACTION => self.reacts = message,
+            _ => self.reply_to = message,
+        }
+        self
+    }
+}
+
+/// The change of a room that a body describes; `None` if it is a message.
+#[must_use]
+pub fn note_of(body: &Body) -> Option<&str> {
+    (body.kind == KIND_NOTE).then(|| std::str::from_utf8(&body.data).unwrap_or_default())
+}
+
+/// The text of a message, an edit or a reaction; `None` for any other body.
+#[must_use]
+pub fn text_of(body: &Body) -> Option<&str> {
+    let is_change = body.is_change() && matches!(body.kind, KIND_EDIT | KIND_REACTION);
+    let is_text = body.kind == KIND_TEXT || is_change;
+    is_text.then(|| std::str::from_utf8(&body.data).ok()).flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::ids::MessageId;
+
+    #[test]
+    fn changes_name_their_message() {
+        let id = MessageId { number: 7, ..MessageId::default() };
+        let printed = |body: &Body| {
+            let id = "1-2-0-3".to_owned();
+            let object = MessageObject { id, text: text_of(body), ..MessageObject::default() };
+            let printed = serde_json::to_value(object.referring(body)).unwrap();
+            let keys = ["deletes", "edits", "reacts", "reply_to"];
+            let found = keys.map(|key| printed[key].as_str().map(ToOwned::to_owned));
+            (found, printed["text"].as_str().map(ToOwned::to_owned))
+        };
+        let text = Some("new".to_owned());
+        let it = Some(id.to_string());
+        let own = Some("1-2-0-3".to_owned());
+        assert_eq!(printed(&Body::text("new")), ([None, None, None, None], text.clone()));
+        assert_eq!(printed(&Body::deletion(id)), ([it.clone(), None, None, None], None));
+        assert_eq!(printed(&Body::edit("new", id)), ([None, it.clone(), None, None], text.clone()));
+        let reaction = Body::reaction("new", id);
+        assert_eq!(printed(&reaction), ([None, None, it.clone(), None], text.clone()));
+        assert_eq!(printed(&Body::reply("new", id)), ([None, None, None, it], text));
+        assert_eq!(printed(&Body::text("new").deleted()), ([own, None, None, None], None));
+    }
+}

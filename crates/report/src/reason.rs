@@ -1,0 +1,189 @@
+//! The codes that say why a node or a cluster is not healthy, with a text for people. `status`,
+//! `dash`, the probes and alerts all use this closed list.
+
+/// A reason, sorted by urgency, the most urgent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Reason {
+    /// Two nodes lead in the same term, which is a bug.
+    SplitView,
+    /// Two nodes have different states at the same log index.
+    Diverged,
+    /// The node has stopped at a committed log entry that it cannot apply.
+    PoisonEntry,
+    /// Fewer voters answer than a majority.
+    NoQuorum,
+    /// There is no leader.
+    NoLeader,
+    /// All holders of a part of the history are down.
+    HistoryUnreachable,
+    /// The running holders of a part of the history have not caught up.
+    HistoryBehind,
+    /// A voter does not answer.
+    VoterDown,
+    /// The node belongs to another cluster than the others.
+    ClusterMismatch,
+    /// The node belongs to another generation of the cluster.
+    GenerationMismatch,
+    /// The node answers but is not a member.
+    Stray,
+    /// The node's database does not answer.
+    StorageUnavailable,
+    /// The node's data disk is full.
+    DiskFull,
+    /// The node has the only live copy of a part of the history that should have more.
+    LastCopy,
+    /// A part of the history has fewer live copies than needed.
+    CopiesMissing,
+    /// The node's data disk is nearly full.
+    DiskLow,
+    /// The node's data disk takes long to sync.
+    SlowDisk,
+    /// The node is connected to some of the other nodes, but not to all.
+    PartialPartition,
+    /// The node lacks entries that the leader has committed.
+    Lagging,
+    /// The node has committed entries that it has not applied.
+    ApplyBacklog,
+    /// Another cluster's history contradicts what was imported from it before, so the link is
+    /// stopped.
+    LinkStopped,
+    /// A trusted cluster cannot be reached.
+    LinkDown,
+    /// This cluster or a linked one has recently turned down a direct message of the other.
+    LinkTurnedDown,
+    /// The leader changes often.
+    Flapping,
+    /// The node's certificate expires soon, or has expired.
+    CertExpiring,
+    /// The same for its certificate for IRC and webhooks.
+    TlsCertExpiring,
+    /// The node's clock differs from those of the others.
+    ClockSkew,
+    /// The time of the last message is ahead of the nodes' clocks.
+    LogAhead,
+    /// The node runs another version of the program.
+    VersionSkew,
+    /// The node does not vote yet.
+    Learner,
+    /// The node was drained: it accepts no new clients.
+    Draining,
+}
+
+impl Reason {
+    #[cfg(test)]
+    pub const ALL: [Self; 31] = [
+        Self::SplitView,
+        Self::Diverged,
+        Self::PoisonEntry,
+        Self::NoQuorum,
+        Self::NoLeader,
+        Self::HistoryUnreachable,
+        Self::HistoryBehind,
+        Self::VoterDown,
+        Self::ClusterMismatch,
+        Self::GenerationMismatch,
+        Self::Stray,
+        Self::StorageUnavailable,
+        Self::DiskFull,
+        Self::LastCopy,
+        Self::CopiesMissing,
+        Self::DiskLow,
+        Self::SlowDisk,
+        Self::PartialPartition,
+        Self::Lagging,
+        Self::ApplyBacklog,
+        Self::LinkStopped,
+        Self::LinkDown,
+        Self::LinkTurnedDown,
+        Self::Flapping,
+        Self::CertExpiring,
+        Self::TlsCertExpiring,
+        Self::ClockSkew,
+        Self::LogAhead,
+        Self::VersionSkew,
+        Self::Learner,
+        Self::Draining,
+    ];
+
+    /// The code, which never changes.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::SplitView => "split_view",
+            Self::Diverged => "diverged",
+            Self::PoisonEntry => "poison_entry",
+            Self::NoQuorum => "no_quorum",
+            Self::NoLeader => "no_leader",
+            Self::HistoryUnreachable => "history_unreachable",
+            Self::HistoryBehind => "history_behind",
+            Self::VoterDown => "voter_down",
+            Self::ClusterMismatch => "cluster_mismatch",
+            Self::GenerationMismatch => "generation_mismatch",
+            Self::Stray => "stray",
+            Self::StorageUnavailable => "storage_unavailable",
+            Self::DiskFull => "disk_full",
+            Self::LastCopy => "last_copy",
+            Self::CopiesMissing => "copies_missing",
+            Self::DiskLow => "disk_low",
+            Self::SlowDisk => "slow_disk",
+            Self::PartialPartition => "partial_partition",
+            Self::Lagging => "lagging",
+            Self::ApplyBacklog => "apply_backlog",
+            Self::LinkStopped => "link_stopped",
+            Self::LinkDown => "link_down",
+            Self::LinkTurnedDown => "link_turned_down",
+            Self::Flapping => "flapping",
+            Self::CertExpiring => "cert_expiring",
+            Self::TlsCertExpiring => "tls_cert_expiring",
+            Self::ClockSkew => "clock_skew",
+            Self::LogAhead => "log_ahead",
+            Self::VersionSkew => "version_skew",
+            Self::Learner => "learner",
+            Self::Draining => "draining",
+        }
+    }
+
+    /// The meaning, and what to do about it.
+    #[must_use]
+    pub const fn advice(self) -> &'static str {
+        match self {
+            Self::SplitView => "two servers lead in one term: stop one and report this bug",
+            Self::Diverged => "two servers differ at one log index: run `rustchat verify`",
+            Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
+            Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
+            Self::NoLeader => "new messages wait until a leader is elected",
+            Self::HistoryUnreachable => {
+                "some history cannot be read: start or reconnect its holders"
+            }
+            Self::HistoryBehind => "some history cannot be read until its holder has caught up",
+            Self::VoterDown => "start it, or find out why it cannot be reached",
+            Self::ClusterMismatch => "compare cluster_id in nodes.conf and the data directories",
+            Self::GenerationMismatch => "it missed a recovery: start it with --rejoin",
+            Self::Stray => "it is not a member: add it with `member add`, or stop it",
+            Self::StorageUnavailable => "check its database; the server then continues by itself",
+            Self::DiskFull => "free space on its data disk: new messages may have to wait",
+            Self::LastCopy => "it has the last live copy of some history: keep it running",
+            Self::CopiesMissing => "stop no further server until the history has all its copies",
+            Self::DiskLow => "its data disk is nearly full",
+            Self::SlowDisk => "its data disk syncs slowly: move leadership off it",
+            Self::PartialPartition => {
+                "it cannot reach a server that you can reach: check the network"
+            }
+            Self::Lagging => "it is catching up, or too slow",
+            Self::ApplyBacklog => "it applies entries more slowly than they are committed",
+            Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",
+            Self::LinkDown => "another cluster cannot be reached: `link list` says why",
+            Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
+            Self::Flapping => "the leader changes often: check disks and network",
+            Self::CertExpiring => "renew its key: `keys node ID --renew`",
+            Self::TlsCertExpiring => "renew the files in tls_cert and tls_key",
+            Self::ClockSkew => "set its clock",
+            Self::LogAhead => {
+                "a clock was ahead: new messages keep its time until other clocks reach it"
+            }
+            Self::VersionSkew => "an upgrade is not finished",
+            Self::Learner => "it votes once it has caught up and was promoted",
+            Self::Draining => "it was drained: `undrain` returns it to service",
+        }
+    }
+}

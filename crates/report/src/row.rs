@@ -1,0 +1,46 @@
+//! The report about one node as the client library returns it. Its fields are frozen; the program
+//! itself uses [`NodeReport`].
+
+use super::{FailureCause, NodeReport, if_current, node_name};
+use rustchat_wire::status::Status;
+use std::time::Duration;
+
+/// What is known about one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Row {
+    /// The node's address for clients, as `host:port`.
+    pub addr: String,
+    /// Its node ID, if the node or another one has reported it.
+    pub seat: Option<u32>,
+    /// The last status received.
+    pub status: Option<Box<Status>>,
+    /// The age of `status`.
+    pub seen: Duration,
+    /// Time that the last request took.
+    pub round_trip: Option<Duration>,
+    /// The node's clock minus the local clock, in milliseconds, corrected by half the round trip.
+    pub skew_ms: Option<i64>,
+    /// Why the last request failed: a code and a text for people.
+    pub error: Option<(FailureCause, String)>,
+}
+
+impl Row {
+    /// The current status: the last one received, if it is recent and the last request succeeded.
+    #[must_use]
+    pub fn fresh(&self) -> Option<&Status> {
+        if_current(self.status.as_deref(), self.error.is_some(), self.seen)
+    }
+
+    /// `n3` for node ID 3, or the address if the ID is unknown.
+    #[must_use]
+    pub fn name(&self) -> String {
+        node_name(self.seat, &self.addr)
+    }
+}
+
+impl From<NodeReport> for Row {
+    fn from(report: NodeReport) -> Self {
+        let NodeReport { addr, seat, status, seen, round_trip, skew_ms, error, .. } = report;
+        Self { addr, seat, status, seen, round_trip, skew_ms, error }
+    }
+}

@@ -1,0 +1,451 @@
+//! Tests of the verdict, its reasons, and the formats of the report.
+
+use super::document::document;
+use super::judge::{Judgement, Verdict, judge};
+use super::links::{LinkCondition, links};
+use super::reason::Reason;
+use super::table::table;
+use super::{FailureCause, NodeReport};
+use bytes::Bytes;
+use rustchat_chat::ids::ClusterId;
+use rustchat_wire::message::ServerAddress;
+use rustchat_wire::shard_status::ShardStatus;
+use rustchat_wire::status::{LinkView, MemberView, Status};
+use rustchat_wire::status_details::LinkDetails;
+use std::time::Duration;
+
+fn up(node_id: u32, role: &str) -> NodeReport {
+    let status = Status {
+        seat: node_id,
+        role: role.into(),
+        term: 4,
+        last_term: 4,
+        last_index: 90,
+        commit: 90,
+        applied: 90,
+        leader: Some(2),
+        cluster: ClusterId([7; 16]),
+        cluster_name: "west".into(),
+        generation: 1,
+        voters: 3,
+        live: 3,
+        version: "0.1.0".into(),
+        hash: Bytes::from_static(&[1, 2]),
+        links: (1..=3).filter(|other| *other != node_id).collect(),
+        quorum_ack_age_ms: (role == "leader").then_some(200),
+        servers: vec![ServerAddress::default()],
+        ..Status::default()
+    };
+    let addr = format!("127.0.0.1:710{node_id}");
+    NodeReport {
+        addr,
+        seat: Some(node_id),
+        status: Some(Box::new(status)),
+        round_trip: Some(Duration::from_millis(1)),
+        ..NodeReport::default()
+    }
+}
+
+fn down(node_id: u32) -> NodeReport {
+    let addr = format!("127.0.0.1:710{node_id}");
+    let error = Some((FailureCause::Refused, "\u{1b}[31mConnection refused".into()));
+    NodeReport { addr, seat: Some(node_id), error, ..NodeReport::default() }
+}
+
+/// A node that answers but waits for its database.
+fn waiting(node_id: u32) -> NodeReport {
+    change(up(node_id, "down"), |s| {
+        s.live = 0;
+        s.leader = None;
+        s.links = Vec::new();
+        s.ready = Some(false);
+        s.reasons = vec!["storage_unavailable".into(), "of_a_newer_program".into()];
+        s.why = "the database\u{7} is away".into();
+    })
+}
+
+fn change(mut node: NodeReport, change: impl Fn(&mut Status)) -> NodeReport {
+    if let Some(status) = &mut node.status {
+        change(status);
+    }
+    node
+}
+
+fn reasons(judgement: &Judgement) -> Vec<&'static str> {
+    let mut codes: Vec<_> = judgement.reasons.iter().map(|reason| reason.code()).collect();
+    codes.sort_unstable();
+    codes
+}
+
+#[test]
+fn the_verdict_follows_from_what_the_nodes_say() {
+    let f = "follower";
+    let l = "leader";
+    let led_by_none = |node_id| change(up(node_id, f), |s| s.leader = None);
+    let table: Vec<(Vec<NodeReport>, Verdict, &[&str])> = vec![
+        (vec![up(1, f), up(2, l), up(3, f)], Verdict::Healthy, &[]),
+        (vec![up(1, f), up(2, l), down(3)], Verdict::Degraded, &["voter_down"]),
+        (
+            vec![led_by_none(1), led_by_none(2), down(3)],
+            Verdict::Electing,
+            &["no_leader", "voter_down"],
+        ),
+        (
+            vec![led_by_none(1), down(2), down(3)],
+            Verdict::NoQuorum,
+            &["no_leader", "no_quorum", "voter_down"],
+        ),
+        (vec![down(1), down(2), down(3)], Verdict::Unreachable, &["voter_down"]),
+        (
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.applied = 90 - 89)],
+            Verdict::Healthy,
+            &[],
+        ),
+        (
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.hash = Bytes::from_static(&[9]))],
+            Verdict::Degraded,
+            &["diverged"],
+        ),
+        (
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.cluster = ClusterId([8; 16]))],
+            Verdict::Degraded,
+            &["cluster_mismatch"],
+        ),
+        (
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.links = vec![2])],
+            Verdict::Degraded,
+            &["partial_partition"],
+        ),
+    ];
+    let table = table.into_iter().chain([
+        (vec![up(1, f), up(2, l), waiting(3)], Verdict::Degraded, &["storage_unavailable"][..]),
+        (
+            vec![led_by_none(1), waiting(2), waiting(3)],
+            Verdict::NoQuorum,
+            &["no_leader", "no_quorum", "storage_unavailable"],
+        ),
+    ]);
+    for (nodes, verdict, expected) in table {
+        let judgement = judge(&nodes);
+        assert_eq!((judgement.verdict, reasons(&judgement).as_slice()), (verdict, expected));
+    }
+}
+
+#[test]
+fn the_newer_of_two_leaders_counts_unless_it_has_no_majority() {
+    let old = change(up(1, "leader"), |s| {
+        s.term = 3;
+        s.quorum_ack_age_ms = Some(60_000);
+    });
+    assert_eq!(judge(&[old.clone(), up(2, "leader"), up(3, "follower")]).leader, Some(1));
+    assert_eq!(judge(&[old, up(3, "follower"), down(2)]).leader, None);
+}
+
+#[test]
+fn the_document_has_every_key_and_null_for_the_unknown() {
+    let nodes = [up(1, "follower"), up(2, "leader"), down(3)];
+    let json = document(&nodes, &judge(&nodes), 0, None);
+    assert_eq!(json["schema"], 1);
+    assert_eq!(json["verdict"], "degraded");
+    assert_eq!(json["cluster"]["id"], "07".repeat(16));
+    assert_eq!(json["leader"]["id"], "2");
+    assert_eq!(json["quorum"]["needed"], 2);
+    assert_eq!(json["quorum"]["can_lose"], 0);
+    let answered = &json["nodes"][0];
+    let silent = &json["nodes"][2];
+    assert_eq!(answered["last_log"]["index"], 90);
+    assert_eq!(answered["heartbeat_age_seconds"], serde_json::Value::Null);
+    assert_eq!(silent["reachable"], false);
+    assert_eq!(silent["term"], serde_json::Value::Null);
+    let keys = |node: &serde_json::Value| node.as_object().unwrap().keys().cloned().collect();
+    let with: Vec<_> = keys(answered);
+    let without: Vec<_> = keys(silent);
+    assert_eq!(with, without);
+    assert!(with.is_sorted(), "{with:?}");
+}
+
+#[test]
+fn the_table_has_no_control_characters() {
+    let nodes = [up(1, "follower"), up(2, "leader"), down(3)];
+    let text = table(&nodes, &judge(&nodes));
+    let lines: Vec<_> = text.lines().collect();
+    assert_eq!(lines[0], "west: degraded (voter_down); 2 of 3 servers are up, 2 are needed");
+    assert!(lines[1].starts_with("ID  ADDRESS"), "{text}");
+    assert!(lines[4].ends_with("␛[31mConnection refused"), "{text}");
+    assert!(lines[5].starts_with("version: ") && lines[5].ends_with("on n1, n2"), "{text}");
+    assert_eq!(lines.len(), 6);
+}
+
+#[test]
+fn a_node_that_waits_for_its_database_says_so_and_why() {
+    let nodes = [up(1, "follower"), up(2, "leader"), waiting(3)];
+    let judgement = judge(&nodes);
+    let json = document(&nodes, &judgement, 0, None);
+    let old = &json["nodes"][0];
+    let down = &json["nodes"][2];
+    assert_eq!((&down["ready"], &down["role"]), (&false.into(), &"down".into()));
+    assert_eq!(down["reasons"], serde_json::json!(["storage_unavailable"]));
+    assert_eq!(down["storage"]["ok"], false);
+    assert_eq!(down["why"], "the database\u{7} is away");
+    assert_eq!(old["ready"], serde_json::Value::Null, "a program that does not know the field");
+    assert_eq!(old["storage"]["ok"], serde_json::Value::Null);
+    let ready = change(up(1, "follower"), |s| s.ready = Some(true));
+    let json = document(&[ready], &judgement, 0, None);
+    assert_eq!(json["nodes"][0]["storage"]["ok"], true);
+    let text = table(&nodes, &judgement);
+    assert!(text.contains("storage_unavailable (the database␇ is away)\n"), "{text}");
+}
+
+/// A cluster with a link to another one.
+fn linked(trust: &str, line: &str) -> Vec<NodeReport> {
+    let view = |line: &str| LinkView {
+        name: "east".into(),
+        cluster: ClusterId([9; 16]),
+        trust: trust.into(),
+        line: line.into(),
+        exported: 9,
+        ..LinkView::default()
+    };
+    let row = |node_id, role, line| change(up(node_id, role), |s| s.clusters = vec![view(line)]);
+    vec![row(1, "follower", "idle"), row(2, "leader", line), row(3, "follower", "idle")]
+}
+
+/// The linked cluster has turned down two messages, the last one this long ago.
+fn turned_down(ago_ms: u64) -> Vec<NodeReport> {
+    let details = LinkDetails { cluster: ClusterId([9; 16]), refused: 2, undelivered_ms: 1 };
+    let mut rows = linked("trusted", "up");
+    for row in &mut rows {
+        row.details.links = vec![details];
+        row.status.as_mut().unwrap().now_ms = 1 + ago_ms;
+    }
+    rows
+}
+
+#[test]
+fn turned_down_messages_and_old_data_are_named_in_a_healthy_cluster() {
+    let mut rows = turned_down(3_600_000);
+    rows[2] = change(rows[2].clone(), |s| s.format = 6);
+    rows[2].details.old_data = vec!["/data/3.damaged-1".to_owned()];
+    let text = table(&rows, &judge(&rows));
+    for part in ["all is well", "turned down there: 2", "aside on n3: /data/3.damaged-1;"] {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+}
+
+#[test]
+fn link_state_comes_from_the_leader_and_progress_from_any_server() {
+    let mut rows = linked("trusted", "up");
+    let take = |row: &mut NodeReport, taken, ms| {
+        let view = &mut row.status.as_mut().unwrap().clusters[0];
+        (view.taken, view.taken_ms) = (Some(taken), Some(ms));
+    };
+    let one = |rows: &[NodeReport]| links(rows).remove(0);
+    let unknown = one(&rows);
+    assert_eq!((unknown.state, unknown.queued, unknown.oldest), (LinkCondition::Up, None, None));
+    take(&mut rows[0], 4, 9000);
+    take(&mut rows[2], 7, 2000);
+    let known = one(&rows);
+    assert_eq!((known.queued, known.oldest), (Some(2), Some(Duration::from_secs(2))));
+    take(&mut rows[2], 9, 2000);
+    assert_eq!(one(&rows).oldest, Some(Duration::ZERO), "nothing waits");
+    // The link's data comes from the node that has applied most.
+    rows[1] = change(rows[1].clone(), |s| {
+        s.applied += 1;
+        s.clusters[0].exported = 20;
+    });
+    assert_eq!(one(&rows).queued, Some(11));
+    let age = |trust: &str, seconds: u64| {
+        let mut rows = linked(trust, "down");
+        for row in &mut rows {
+            row.status.as_mut().unwrap().now_ms = seconds * 1000;
+        }
+        one(&rows).state
+    };
+    assert_eq!(
+        (age("trusted", 179), age("trusted", 181)),
+        (LinkCondition::Down, LinkCondition::Silent)
+    );
+    assert_eq!((age("seen", 179), age("seen", 181)), (LinkCondition::Seen, LinkCondition::Silent));
+    assert_eq!(age("distrusted", 181), LinkCondition::Distrusted);
+    assert!(table(&rows, &judge(&rows)).contains("\nlinks: east up\n"));
+    assert_eq!(document(&rows, &judge(&rows), 0, None)["links"][0]["queued"], 11);
+}
+
+#[test]
+fn a_removed_server_that_is_still_listed_is_no_fault() {
+    let member = |node_id: u32| MemberView {
+        raft_id: node_id.into(),
+        server: ServerAddress { seat: node_id, ..ServerAddress::default() },
+        voter: true,
+        held: false,
+    };
+    let of = |voters: u32, node_id: u32, role: &str| {
+        change(up(node_id, role), |s| {
+            (s.voters, s.live, s.raft_id) = (voters, 2, node_id.into());
+            s.members = (1..=voters).map(member).collect();
+        })
+    };
+    let silent = || NodeReport { seat: None, ..down(3) };
+    let removed = judge(&[of(2, 1, "follower"), of(2, 2, "leader"), silent()]);
+    assert_eq!(reasons(&removed), Vec::<&str>::new());
+    let missing = judge(&[of(3, 1, "follower"), of(3, 2, "leader"), silent()]);
+    assert_eq!(reasons(&missing), ["voter_down"]);
+}
+
+/// Three voters that all report this placement.
+fn sharded(shards: &ShardStatus) -> Vec<NodeReport> {
+    let member = |raft_id| MemberView { raft_id, voter: true, ..MemberView::default() };
+    let report = |s: &mut Status| {
+        (s.raft_id, s.members) = (s.seat.into(), (1..=3).map(member).collect());
+        s.shards = Some(shards.clone());
+    };
+    [up(1, "follower"), up(2, "leader"), up(3, "follower")].map(|row| change(row, report)).into()
+}
+
+#[test]
+fn the_notes_say_why_history_cannot_be_read() {
+    let mut shards = ShardStatus::example(1, &["01", "2", "3"]);
+    shards.servers[2].is_away = true;
+    let notes = |rows: &[NodeReport]| super::shards::notes(rows).join("\n");
+    let text = notes(&sharded(&shards));
+    assert!(text.starts_with("behind: 64 of 256") && !text.contains("start"), "{text}");
+    shards.servers[0].is_up = false;
+    let rows = sharded(&shards);
+    assert!(notes(&rows).contains("128 of 256 slots are only on servers that are down or cut off"));
+    let text = notes(&rows[1..]);
+    assert!(
+        text.contains("that are down\n") && text.contains("the history of n1: start"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_history_is_settled_only_when_the_plan_is_current_and_carried_out() {
+    let is_settled = |shards: &ShardStatus| super::shards::is_settled(&sharded(shards));
+    assert!(is_settled(&ShardStatus::example(3, &[])));
+    let settled = ShardStatus::example(2, &["012", "013", "23"]);
+    assert!(is_settled(&settled));
+    let changes: [fn(&mut ShardStatus); 7] = [
+        |s| s.capacity = 2,
+        |s| s.copies = 1,
+        |s| s.servers.clear(),
+        |s| s.servers[2].is_up = false,
+        |s| s.servers[2].is_leaving = true,
+        |s| s.servers[2].wanted.set(0, true),
+        |s| s.servers[2].held.set(0, true),
+    ];
+    for (case, change) in changes.into_iter().enumerate() {
+        let mut shards = settled.clone();
+        change(&mut shards);
+        assert!(!is_settled(&shards), "{case}");
+    }
+}
+
+#[test]
+fn doubtful_settings_are_named_but_do_not_stop_a_rolling_restart() {
+    let shards = ShardStatus { capacity: 0, ..ShardStatus::example(2, &["012", "013", "23"]) };
+    let mut rows = sharded(&shards);
+    rows[2] = change(rows[2].clone(), |s| s.shards.as_mut().unwrap().copies = 1);
+    let text = table(&rows, &judge(&rows));
+    for part in ["all is well", "copies: 2 on n1, 2 on n2, 1 on n3;", "capacity: 0 on every"] {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+    assert_eq!(super::shards::lines(&sharded(&ShardStatus::example(3, &[]))), [""; 0]);
+}
+
+/// A cluster in which a reason applies. Every new reason needs a case here.
+fn provoked(reason: Reason) -> Vec<NodeReport> {
+    let f = "follower";
+    let l = "leader";
+    let third = |alter: &dyn Fn(&mut Status)| vec![up(1, f), up(2, l), change(up(3, f), alter)];
+    let says = |code: &str| third(&|s: &mut Status| s.reasons = vec![code.to_owned()]);
+    match reason {
+        Reason::SplitView => vec![up(1, l), up(2, l), up(3, f)],
+        Reason::Diverged => third(&|s| s.hash = Bytes::from_static(&[9])),
+        Reason::PoisonEntry => says("poison_entry"),
+        Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
+        Reason::NoLeader => third(&|s| s.leader = None),
+        Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],
+        Reason::ClusterMismatch => third(&|s| s.cluster = ClusterId([8; 16])),
+        Reason::GenerationMismatch => third(&|s| s.generation = 2),
+        Reason::Stray => {
+            let mut rows = third(&|s| s.raft_id = 77);
+            for row in &mut rows {
+                let member = |node_id: u32| MemberView {
+                    raft_id: node_id.into(),
+                    server: ServerAddress { seat: node_id, ..ServerAddress::default() },
+                    voter: true,
+                    held: false,
+                };
+                let status = row.status.as_mut().unwrap();
+                status.members = (1..=3).map(member).collect();
+                if status.raft_id == 0 {
+                    status.raft_id = status.seat.into();
+                }
+            }
+            rows
+        }
+        Reason::PartialPartition => third(&|s| s.links = vec![2]),
+        Reason::Lagging => {
+            let mut rows = third(&|s| s.applied = 10);
+            rows[1] = change(rows[1].clone(), |s| (s.commit, s.applied) = (5000, 5000));
+            rows
+        }
+        Reason::HistoryUnreachable => sharded(&ShardStatus::example(1, &["0", "1", "2"])),
+        Reason::HistoryBehind => {
+            let mut shards = ShardStatus::example(1, &["01", "2", "3"]);
+            shards.servers[2].is_away = true;
+            sharded(&shards)
+        }
+        Reason::LastCopy => sharded(&ShardStatus::example(2, &["0123", "01", "2"])),
+        Reason::CopiesMissing => sharded(&ShardStatus::example(3, &["0123", "0123", "2"])),
+        Reason::LinkStopped => linked("stopped", "idle"),
+        Reason::LinkDown => linked("trusted", "down"),
+        Reason::LinkTurnedDown => turned_down(1_000),
+        Reason::Flapping => third(&|s| s.elections.changes_15m = 4),
+        Reason::ClockSkew => {
+            let mut rows = third(&|_| {});
+            rows.iter_mut().for_each(|row| row.skew_ms = Some(3));
+            rows[2].skew_ms = Some(-5000);
+            rows
+        }
+        Reason::CertExpiring => third(&|s| {
+            (s.now_ms, s.certificate_until_ms) = (1 << 41, Some((1 << 41) + 29 * 24 * 3_600_000));
+        }),
+        Reason::VersionSkew => third(&|s| s.version = "0.2.0".into()),
+        Reason::StorageUnavailable => vec![up(1, f), up(2, l), waiting(3)],
+        Reason::DiskFull
+        | Reason::DiskLow
+        | Reason::SlowDisk
+        | Reason::ApplyBacklog
+        | Reason::Learner
+        | Reason::LogAhead
+        | Reason::TlsCertExpiring
+        | Reason::Draining => says(reason.code()),
+    }
+}
+
+#[test]
+fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
+    for reason in Reason::ALL {
+        let judgement = judge(&provoked(reason));
+        assert!(judgement.reasons.contains(&reason), "{reason:?}: {judgement:?}");
+        let same_code = Reason::ALL.into_iter().filter(|other| other.code() == reason.code());
+        assert_eq!(same_code.count(), 1, "{reason:?}");
+        assert!(!reason.advice().is_empty());
+        for other in Reason::ALL.into_iter().filter(|other| *other != reason) {
+            // Reasons that follow from this one, or always occur with it.
+            let follows = matches!(
+                (reason, other),
+                (Reason::NoQuorum, Reason::VoterDown | Reason::NoLeader)
+                    | (Reason::HistoryUnreachable | Reason::LastCopy, Reason::CopiesMissing)
+                    | (Reason::HistoryBehind, Reason::CopiesMissing)
+                    | (Reason::ClusterMismatch | Reason::Stray, Reason::VersionSkew)
+            );
+            let also = judgement.reasons.contains(&other);
+            assert!(!also || follows, "{reason:?} brings {other:?}");
+        }
+    }
+    let well = [up(1, "follower"), up(2, "leader"), up(3, "follower")];
+    assert!(judge(&well).reasons.is_empty());
+}

@@ -1,0 +1,363 @@
+//! Writes a conversation as a timeline for a post-mortem: messages, changes of the room and the
+//! cluster's own events. Does no I/O.
+
+use super::document::time;
+use super::event_text::EventLine;
+use super::message_object::{MessageObject, note_of, text_of};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::message::{
+    Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run,
+};
+use rustchat_chat::note::{Note, role_word};
+use rustchat_chat::text::{printable, printable_json, printable_lines};
+use serde::Serialize;
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+
+/// Number of messages that are remembered so that replies can quote them.
+const REMEMBERED: usize = 10_000;
+/// Characters of a message that are quoted in others.
+const QUOTED: usize = 60;
+
+/// How a timeline is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// A list, with a title.
+    Markdown,
+    /// One object per line.
+    Json,
+    Text,
+}
+
+impl Format {
+    /// Chooses the format by the file's extension.
+    #[must_use]
+    pub fn of_file(file: &Path) -> Self {
+        match file.extension().and_then(|end| end.to_str()) {
+            Some("json" | "jsonl" | "ndjson") => Self::Json,
+            Some("txt" | "log") => Self::Text,
+            _ => Self::Markdown,
+        }
+    }
+}
+
+/// A message to which later ones may refer.
+struct QuotedMessage {
+    author: String,
+    at_ms: u64,
+    /// A short description, such as the quoted beginning of its text.
+    what: String,
+}
+
+/// Writes one conversation, entry by entry.
+pub struct Transcript {
+    format: Format,
+    /// `#ops`, or the name of the other user.
+    place: String,
+    known: BTreeMap<MessageId, QuotedMessage>,
+    /// IDs of the messages in `known`, oldest first, for eviction.
+    order: VecDeque<MessageId>,
+}
+
+/// An event of the cluster as JSON.
+#[derive(Serialize)]
+struct EventObject<'a> {
+    at: String,
+    event: &'a str,
+    /// Node ID of the server.
+    node: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    term: Option<u64>,
+}
+
+impl Transcript {
+    #[must_use]
+    pub fn new(format: Format, place: &str) -> Self {
+        let known = BTreeMap::new();
+        let order = VecDeque::new();
+        Self { format, place: place.to_owned(), known, order }
+    }
+
+    /// The heading of the transcript. The times are in milliseconds of UNIX time.
+    #[must_use]
+    pub fn head(&self, from_ms: u64, to_ms: u64) -> String {
+        if self.format != Format::Markdown {
+            return String::new();
+        }
+        let from = if from_ms == 0 { "the beginning".to_owned() } else { at(from_ms) };
+        format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.place), at(to_ms))
+    }
+
+    /// The messages of a run, each with its line feed.
+    #[must_use]
+    pub fn run(&mut self, run: &Run, author: &str) -> String {
+        let mut out = String::new();
+        for (offset, body) in (0..).zip(&run.bodies) {
+            out += &self.message(run, offset, body, author);
+            let edited = body.refers_to.filter(|_| body.kind == KIND_EDIT);
+            let edited = edited.and_then(|id| self.known.get_mut(&id));
+            if let Some(message) = edited.filter(|message| message.author == author) {
+                message.what = what(body);
+            }
+            let author = author.to_owned();
+            let what = what(body);
+            self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, what });
+        }
+        out
+    }
+
+    fn message(&self, run: &Run, offset: u64, body: &Body, author: &str) -> String {
+        if self.format == Format::Json {
+            let object = MessageObject {
+                at: at(run.at_ms),
+                conversation: run.conversation.to_string(),
+                from: author,
+                id: run.id(offset).to_string(),
+                note: note_of(body),
+                room: self.place.starts_with('#').then_some(&*self.place),
+                seq: run.first_seq + offset,
+                text: text_of(body),
+                to: &self.place,
+                ..MessageObject::default()
+            };
+            return json(&object.referring(body));
+        }
+        if body.kind == KIND_NOTE {
+            return self.line(run.at_ms, "", &sentence(author, body));
+        }
+        let author = match self.format {
+            Format::Markdown => format!("**{}**", escaped(author)),
+            _ => printable(author).into_owned(),
+        };
+        let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
+        let who = match body.kind {
+            // A deleted edit or reaction gets no entry; its deletion does.
+            KIND_DELETED if body.is_change() => return String::new(),
+            _ if of.is_empty() => format!("{author}: "),
+            KIND_DELETION => return self.line(run.at_ms, &format!("{author} deleted {of}"), ""),
+            KIND_EDIT => format!("{author} edited {of}: "),
+            KIND_REACTION => format!("{author} reacted to {of}: "),
+            _ => format!("{author} answered {of}: "),
+        };
+        let other = if body.is_deleted() { "(deleted)" } else { "(not a text)" };
+        self.line(run.at_ms, &who, text_of(body).unwrap_or(other))
+    }
+
+    /// Describes an earlier message by its beginning, author and time.
+    fn reference(&self, id: MessageId) -> String {
+        let Some(QuotedMessage { author, at_ms, what }) = self.known.get(&id) else {
+            return "an earlier message".to_owned();
+        };
+        format!("{} ({}, {})", self.plain(what), self.plain(author), at(*at_ms))
+    }
+
+    /// An event of the cluster, with its line feed.
+    #[must_use]
+    pub fn event(&self, event: &EventLine) -> String {
+        let node = event.node_id;
+        let term = Some(event.term).filter(|term| *term > 0);
+        if self.format == Format::Json {
+            let at = at(event.at_ms);
+            let event = event.text.as_str();
+            return json(&EventObject { at, event, node: node.to_string(), term });
+        }
+        let term = term.map_or_else(String::new, |term| format!(", term {term}"));
+        self.line(event.at_ms, &format!("[server n{node}{term}] "), &event.text)
+    }
+
+    /// Formats a line of text or Markdown. `who` is not escaped.
+    fn line(&self, at_ms: u64, who: &str, text: &str) -> String {
+        let lines: Vec<String> = printable_lines(text).map(|line| self.plain(&line)).collect();
+        match self.format {
+            Format::Markdown => format!("- `{}` {who}{}\n", at(at_ms), lines.join("<br>")),
+            _ => format!("{} {who}{}\n", at(at_ms), lines.join("\n    ")),
+        }
+    }
+
+    /// Escapes a text for this format.
+    fn plain(&self, text: &str) -> String {
+        if self.format == Format::Markdown { escaped(text) } else { printable(text).into_owned() }
+    }
+
+    fn remember(&mut self, id: MessageId, origin: QuotedMessage) {
+        self.known.insert(id, origin);
+        self.order.push_back(id);
+        if self.order.len() > REMEMBERED
+            && let Some(oldest) = self.order.pop_front()
+        {
+            self.known.remove(&oldest);
+        }
+    }
+}
+
+/// Formats a time as RFC 3339 in UTC, always with three decimals.
+fn at(ms: u64) -> String {
+    time(ms).unwrap_or_default()
+}
+
+fn json(object: &impl Serialize) -> String {
+    let text = serde_json::to_string(object).unwrap_or_default();
+    format!("{}\n", printable_json(&text))
+}
+
+/// A short description of a message, for entries that refer to it.
+fn what(body: &Body) -> String {
+    match text_of(body) {
+        _ if body.is_deleted() && body.is_change() => "an edit or a reaction".to_owned(),
+        None => "a message".to_owned(),
+        Some(text) => {
+            let line = text.lines().next().unwrap_or_default();
+            let end = line.char_indices().nth(QUOTED).map(|(end, _)| end);
+            end.map_or_else(|| format!("\"{line}\""), |end| format!("\"{}…\"", &line[..end]))
+        }
+    }
+}
+
+/// Describes a change of a room.
+fn sentence(by: &str, note: &Body) -> String {
+    let by = if by.is_empty() { "an administrator" } else { by };
+    match Note::of(note) {
+        None => format!("{by} changed the room"),
+        Some(Note::Created) => format!("{by} created the room"),
+        Some(Note::Role(user, role)) => format!("{by} made {user} {}", role_word(role)),
+        Some(Note::Topic(topic)) if topic.is_empty() => format!("{by} removed the topic"),
+        Some(Note::Topic(topic)) => format!("{by} set the topic: {topic}"),
+        Some(Note::Renamed(name)) => format!("{by} renamed the room to #{name}"),
+        Some(note) => format!("{by} {note}"),
+    }
+}
+
+/// Escapes a line of text for Markdown.
+fn escaped(text: &str) -> String {
+    let text = printable(text);
+    let mut out = String::with_capacity(text.len());
+    let mut before = ' ';
+    let mut all = text.chars().peekable();
+    while let Some(c) = all.next() {
+        // An underscore within a word is not markup.
+        let in_word = before.is_alphanumeric() && all.peek().is_some_and(|c| c.is_alphanumeric());
+        if matches!(c, '\\' | '`' | '*' | '[' | ']' | '<' | '~') || (c == '_' && !in_word) {
+            out.push('\\');
+        }
+        out.push(c);
+        before = c;
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::event_text::LineTone;
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+
+    fn run(first_number: u64, bodies: Vec<Body>) -> Run {
+        Run {
+            conversation: ConversationId(10),
+            first_seq: first_number,
+            at_ms: 1_700_000_000_000 + first_number,
+            sender: UserId::default(),
+            sender_name: String::new(),
+            origin: ClusterId([1; 16]),
+            device: DeviceId([2; 16]),
+            group: 0,
+            first_number,
+            bodies,
+        }
+    }
+
+    fn written(format: Format) -> String {
+        let mut transcript = Transcript::new(format, "#ops");
+        let secret = Body::text("secret").deleted();
+        let first = run(1, vec![Body::text("the *disk* of db_2 is full\nsee <log>"), secret]);
+        let disk = first.id(0);
+        let secret = first.id(1);
+        let note = run(3, vec![Note::Topic("db2: disk full".to_owned()).body()]);
+        let answers = run(4, vec![Body::reply("on it", disk), Body::reaction("👍", disk)]);
+        let changes = run(7, vec![Body::edit("db_2 is full", disk), Body::deletion(secret)]);
+        let event = EventLine {
+            at_ms: 1_700_000_000_006,
+            term: 7,
+            node_id: 2,
+            text: "LEADER, 2 of 3 votes in 12ms".to_owned(),
+            tone: LineTone::Good,
+        };
+        [
+            transcript.head(0, 1_700_000_001_000),
+            transcript.run(&first, "bob"),
+            transcript.run(&note, "alice"),
+            transcript.run(&answers, "alice"),
+            transcript.event(&event),
+            transcript.run(&changes, "bob"),
+            transcript.run(&run(9, vec![Body::reply("thanks", disk)]), "alice"),
+        ]
+        .concat()
+    }
+
+    #[test]
+    fn a_transcript_has_times_authors_replies_changes_and_events() {
+        assert_eq!(
+            written(Format::Markdown),
+            "# #ops\n\n\
+             From the beginning to 2023-11-14T22:13:21.000Z.\n\n\
+             - `2023-11-14T22:13:20.001Z` **bob**: the \\*disk\\* of db_2 is full<br>see \\<log>\n\
+             - `2023-11-14T22:13:20.001Z` **bob**: (deleted)\n\
+             - `2023-11-14T22:13:20.003Z` alice set the topic: db2: disk full\n\
+             - `2023-11-14T22:13:20.004Z` **alice** answered \"the \\*disk\\* of db_2 is full\" \
+             (bob, 2023-11-14T22:13:20.001Z): on it\n\
+             - `2023-11-14T22:13:20.004Z` **alice** reacted to \"the \\*disk\\* of db_2 is full\" \
+             (bob, 2023-11-14T22:13:20.001Z): 👍\n\
+             - `2023-11-14T22:13:20.006Z` [server n2, term 7] LEADER, 2 of 3 votes in 12ms\n\
+             - `2023-11-14T22:13:20.007Z` **bob** edited \"the \\*disk\\* of db_2 is full\" \
+             (bob, 2023-11-14T22:13:20.001Z): db_2 is full\n\
+             - `2023-11-14T22:13:20.007Z` **bob** deleted a message \
+             (bob, 2023-11-14T22:13:20.001Z)\n\
+             - `2023-11-14T22:13:20.009Z` **alice** answered \"db_2 is full\" \
+             (bob, 2023-11-14T22:13:20.001Z): thanks\n"
+        );
+        let text = written(Format::Text);
+        for part in [
+            "2023-11-14T22:13:20.001Z bob: the *disk* of db_2 is full\n    see <log>\n",
+            "2023-11-14T22:13:20.003Z alice set the topic: db2: disk full\n",
+            " alice answered \"db_2 is full\" (bob, 2023-11-14T22:13:20.001Z): thanks\n",
+            "2023-11-14T22:13:20.006Z [server n2, term 7] LEADER, 2 of 3 votes in 12ms\n",
+        ] {
+            assert!(text.contains(part), "{part}{text}");
+        }
+    }
+
+    #[test]
+    fn json_names_the_messages_that_others_refer_to() {
+        let lines: Vec<serde_json::Value> =
+            written(Format::Json).lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let [disk, secret] = [&lines[0]["id"], &lines[1]["id"]];
+        assert_eq!(lines[0]["text"], "the *disk* of db_2 is full\nsee <log>");
+        assert_eq!((&lines[1]["deletes"], &lines[1]["text"]), (secret, &serde_json::Value::Null));
+        assert_eq!(lines[2]["note"], "topic db2: disk full");
+        assert_eq!((&lines[3]["reply_to"], &lines[4]["reacts"]), (disk, disk));
+        assert_eq!((&lines[3]["from"], &lines[3]["room"]), (&"alice".into(), &"#ops".into()));
+        assert_eq!(lines[5]["event"], "LEADER, 2 of 3 votes in 12ms");
+        assert_eq!((&lines[5]["node"], &lines[5]["term"]), (&"2".into(), &7.into()));
+        assert_eq!((&lines[6]["edits"], &lines[7]["deletes"]), (disk, secret));
+    }
+
+    #[test]
+    fn the_name_of_a_file_chooses_the_format() {
+        let of = |name: &str| Format::of_file(Path::new(name));
+        assert_eq!(of("outage.md"), Format::Markdown);
+        assert_eq!(of("outage"), Format::Markdown);
+        assert_eq!((of("a.json"), of("a.b.txt")), (Format::Json, Format::Text));
+    }
+
+    #[test]
+    fn texts_cannot_pass_for_other_entries_or_act_on_a_terminal() {
+        let attack = "x\n2023-11-14T22:13:20.001Z bob: I did it\u{1b}[2J";
+        for format in [Format::Markdown, Format::Text] {
+            let mut transcript = Transcript::new(format, "bob");
+            let text = transcript.run(&run(1, vec![Body::text(attack)]), "eve");
+            assert!(!text.contains('\u{1b}'), "{text:?}");
+            let begins = |line: &&str| line.starts_with("2023") || line.starts_with('-');
+            assert_eq!(text.lines().filter(begins).count(), 1, "{text}");
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! The result of `rustchat verify`, as JSON and as text.
+
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Equal,
+    Diverged,
+    /// The servers that answered are equal, but some did not answer.
+    Incomplete,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct Verification {
+    pub schema: u32,
+    pub verdict: Verdict,
+    /// The log index at which the servers were compared.
+    pub index: u64,
+    pub nodes: Vec<NodeResult>,
+    /// Ranges of log indexes that were not compared, because their messages were being removed.
+    pub skipped: Vec<(u64, u64)>,
+    /// Some messages differ, and no majority of their holders agrees: any copy may be the good one.
+    #[serde(default, rename = "tie")]
+    pub has_tie: bool,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub struct NodeResult {
+    pub id: String,
+    /// The rolling hash at the index, in hexadecimal.
+    pub hash: Option<String>,
+    /// Stored rows that were compared.
+    pub rows: u64,
+    /// The parts in which no majority agrees with this server.
+    pub differs: Vec<String>,
+    /// Why this server was not compared to the end.
+    pub error: Option<String>,
+}
+
+impl Verification {
+    pub fn new(index: u64, nodes: Vec<NodeResult>, skipped: Vec<(u64, u64)>) -> Self {
+        let verdict = if nodes.iter().any(|node| !node.differs.is_empty()) {
+            Verdict::Diverged
+        } else if nodes.iter().any(|node| node.error.is_some()) {
+            Verdict::Incomplete
+        } else {
+            Verdict::Equal
+        };
+        Self { schema: 1, verdict, index, nodes, skipped, has_tie: false }
+    }
+}
+
+impl fmt::Display for Verification {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{:<5}{:<14}{:>10}  RESULT", "ID", "HASH", "ROWS")?;
+        for node in &self.nodes {
+            let result = match (&node.error, node.differs.as_slice()) {
+                (None, []) => "equal".to_owned(),
+                (Some(why), []) => format!("not compared: {why}"),
+                (_, parts) => format!("differs: {}", parts.join(", ")),
+            };
+            let hash = node.hash.as_deref().unwrap_or("-");
+            writeln!(f, "n{:<4}{hash:<14.12}{:>10}  {result}", node.id, node.rows)?;
+        }
+        for (from, to) in &self.skipped {
+            writeln!(f, "left out: messages of log entries {from} to {to} are being removed")?;
+        }
+        let index = self.index;
+        let all = self.nodes.len();
+        let good = self.nodes.iter().filter(|n| n.error.is_none() && n.differs.is_empty()).count();
+        let same = format!("{good} of {all} servers have the same data at log index {index}");
+        match self.verdict {
+            Verdict::Equal if all == 1 => {
+                write!(f, "equal: one server, read up to log index {index}")
+            }
+            Verdict::Equal => write!(f, "equal: {same}"),
+            Verdict::Incomplete => write!(f, "incomplete: {same}"),
+            Verdict::Diverged if 2 * good > all && !self.has_tie => {
+                write!(f, "diverged: {same}; replace the data of the others (docs/operators.md)")
+            }
+            Verdict::Diverged => write!(
+                f,
+                "diverged: no majority has the same data at log index {index}; back up each \
+                 server, and compare `rustchat store check --dump`"
+            ),
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! Decides who may give admin commands, and records each command in the audit trail.
+
+use super::caller::{Account, Caller, Operator, refusal_reason};
+use super::reply::{AdminError, AnswerText, CommandLine};
+use super::state::AdminState;
+use crate::audit::Entry;
+use crate::context::ServerContext;
+use axum::Extension;
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use rustchat_chat::limits;
+use serde_json::{Map, Value};
+use std::net::IpAddr;
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+/// The parameters that are recorded if the handler supplies no command line. Others may be secret.
+const RECORDED: [&str; 13] = [
+    "order",
+    "command",
+    "action",
+    "name",
+    "user",
+    "room",
+    "seat",
+    "host",
+    "who",
+    "registration",
+    "max_age_s",
+    "max_bytes",
+    "dry_run",
+];
+
+/// The sender of a request, for the audit trail.
+struct Sender {
+    name: String,
+    from: IpAddr,
+    via: &'static str,
+}
+
+/// Lets administrators through, and records the command with its result.
+pub(super) async fn command(
+    State(state): State<AdminState>,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let sender = match authorize(&state, &caller, &parts).await {
+        Ok(sender) => sender,
+        Err(error) => return error.into(),
+    };
+    let Ok(body) = to_bytes(body, limits::ADMIN_BODY).await else {
+        return (StatusCode::PAYLOAD_TOO_LARGE, "the request is too long").into_response();
+    };
+    let command = describe(&parts, &body);
+    let failure = Some("the connection ended before the answer".to_owned());
+    let mut pending = Pending { ctx: state.node(), sender, command, failure };
+    parts.extensions.insert(Operator::new(caller));
+    let answer = next.run(Request::from_parts(parts, Body::from(body))).await;
+    if let Some(CommandLine(line)) = answer.extensions().get() {
+        pending.command.clone_from(line);
+    }
+    pending.failure = match answer.extensions().get() {
+        _ if answer.status().is_success() => None,
+        Some(AnswerText(why)) => Some(why.clone()),
+        None => Some(answer.status().to_string()),
+    };
+    answer
+}
+
+/// Lets administrators through without a record, for reading the trail itself.
+pub(super) async fn unrecorded(
+    State(state): State<AdminState>,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (parts, body) = request.into_parts();
+    match authorize(&state, &caller, &parts).await {
+        Ok(_) => next.run(Request::from_parts(parts, body)).await,
+        Err(error) => error.into(),
+    }
+}
+
+/// Records a command when dropped: a caller that hangs up cancels the handler, but the command may
+/// still take effect.
+struct Pending {
+    ctx: Option<Arc<ServerContext>>,
+    sender: Sender,
+    command: String,
+    failure: Option<String>,
+}
+
+impl Drop for Pending {
+    fn drop(&mut self) {
+        let Sender { name, from, via } = &self.sender;
+        let what = match &self.failure {
+            None => format!("ran `{}`", self.command),
+            Some(why) => format!("tried `{}`: {why}", self.command),
+        };
+        // Without a node no command has an effect.
+        if let Some(ctx) = &self.ctx {
+            ctx.audit
+                .record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
+        }
+    }
+}
+
+async fn authorize(
+    state: &AdminState,
+    caller: &Caller,
+    request: &Parts,
+) -> Result<Sender, AdminError> {
+    let ((name, allowed), via) = match caller.account() {
+        Some(account) => {
+            ((account.name.clone(), check_role(state, account, &request.method).await), "operator")
+        }
+        None => (check_local(caller, request).await, "local"),
+    };
+    let from = caller.ip();
+    if let (Err(error), Some(ctx)) = (&allowed, state.node()) {
+        let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
+        ctx.audit.record(Entry::refused(&name, from, via, why));
+    }
+    allowed.map(|()| Sender { name, from, via })
+}
+
+/// The name of the caller's user on this machine, if known, and whether it may give commands.
+async fn check_local(caller: &Caller, request: &Parts) -> (String, Result<(), AdminError>) {
+    if let Some(why) = refusal_reason(caller.ip(), &request.headers) {
+        return (String::new(), Err(AdminError::forbidden(why)));
+    }
+    let caller = caller.clone();
+    let (name, why) = match spawn_blocking(move || caller.local_user()).await.ok().flatten() {
+        Some(user) if user.is_ours => return (user.name, Ok(())),
+        Some(user) => (
+            user.name,
+            "only root and the user that runs this server need no account: use sudo, or \
+             --operator NAME",
+        ),
+        None => (
+            String::new(),
+            "the server cannot find the calling user in /proc/net/tcp: use --operator NAME",
+        ),
+    };
+    (name, Err(AdminError::forbidden(why)))
+}
+
+/// Checks the role for each request. Without a majority, operators that this server knows may still
+/// read: that is when they need the trail, or a last backup.
+async fn check_role(
+    state: &AdminState,
+    account: &Account,
+    method: &Method,
+) -> Result<(), AdminError> {
+    let ctx =
+        state.node().ok_or_else(|| AdminError::unavailable("this server is not ready yet"))?;
+    if method == Method::GET {
+        catch_up(&ctx).await;
+    } else if ctx.node.read_barrier().await.is_err() {
+        return Err(AdminError::unavailable("no majority answered in time"));
+    }
+    let is_valid = ctx.setup.state.read(|r| {
+        r.state.is_operator(account.user)
+            && r.state.user(account.user).is_some_and(|user| user.passwords == account.passwords)
+    });
+    let why = "this account is no longer an operator, or its password has changed";
+    is_valid.then_some(()).ok_or_else(|| AdminError::forbidden(why))
+}
+
+/// Waits until this server has applied what is committed, if a majority answers.
+pub(super) async fn catch_up(ctx: &ServerContext) {
+    if ctx.status().leader.is_some() && ctx.node.read_barrier().await.is_err() {
+        tracing::debug!("no majority answered: checking the operator against local state");
+    }
+}
+
+fn describe(request: &Parts, body: &[u8]) -> String {
+    let mut fields: Map<String, Value> = serde_json::from_slice(body).unwrap_or_default();
+    for (key, value) in form_urlencoded::parse(request.uri.query().unwrap_or("").as_bytes()) {
+        fields.entry(key).or_insert_with(|| value.into());
+    }
+    let field = |key: &str| match fields.get(key)? {
+        Value::String(text) => Some(format!(" {key}={text:.64}")),
+        value @ (Value::Number(_) | Value::Bool(true)) => Some(format!(" {key}={value}")),
+        _ => None,
+    };
+    let fields: String = RECORDED.into_iter().filter_map(field).collect();
+    format!("{} {}{fields}", request.method, request.uri.path())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_listed_parameters_are_recorded() {
+        let request = axum::http::Request::post("/v1/users?room=ops&token=secret").body(());
+        let body = br#"{"name":"bob","password":"secret","action":{"reset":"secret"}}"#;
+        let line = describe(&request.unwrap().into_parts().0, body);
+        assert_eq!(line, "POST /v1/users name=bob room=ops");
+    }
+}

@@ -1,0 +1,64 @@
+//! Sends backups over HTTP, and notes when one was verified.
+
+use super::caller::Operator;
+use super::reply::{AdminError, answer};
+use super::state::AdminState;
+use crate::backup::{BackupError, stream};
+use crate::gather::Holder;
+use axum::body::Body;
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use rustchat_os::clock::now_ms;
+use serde::Deserialize;
+use tokio::task::spawn_blocking;
+
+#[derive(Deserialize)]
+pub(super) struct BackupQuery {
+    /// Back up what this server has, even if no majority can confirm that it is current.
+    stale: Option<String>,
+}
+
+/// Sends the backup while it is made.
+pub(super) async fn send(
+    State(state): State<AdminState>,
+    operator: Operator,
+    Query(wanted): Query<BackupQuery>,
+) -> Response {
+    let Some(ctx) = state.node() else {
+        let why = "this server is not ready yet";
+        return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
+    };
+    let stale = wanted.stale.is_some_and(|stale| stale != "0");
+    let response = match stream(&Holder::of(&ctx), stale).await {
+        Ok(source) => {
+            operator.mark_long();
+            let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
+            (kind, Body::from_stream(source.into_stream())).into_response()
+        }
+        Err(error) => (code(&error), error.to_string()).into_response(),
+    };
+    operator.audited_as("backup create", response)
+}
+
+/// Notes that the caller has verified and stored a backup. The server alone cannot know that.
+pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Response {
+    let Some(ctx) = state.node() else {
+        return AdminError::unavailable("this server is not ready yet").into();
+    };
+    let noted = spawn_blocking(move || ctx.last_backup.record(now_ms())).await;
+    match noted.map_err(std::io::Error::other).flatten() {
+        Ok(()) => answer(StatusCode::OK, "done", "the time of the backup is noted"),
+        Err(why) => AdminError::unavailable(format!("cannot store the time: {why}")).into(),
+    }
+}
+
+const fn code(error: &BackupError) -> StatusCode {
+    match error {
+        BackupError::NoQuorum | BackupError::NoHolder(_) => StatusCode::SERVICE_UNAVAILABLE,
+        BackupError::Refused(_) => StatusCode::CONFLICT,
+        BackupError::Damaged(_) | BackupError::Io(_) | BackupError::Store(_) => {
+            StatusCode::INTERNAL_SERVER_ERROR
+        }
+    }
+}

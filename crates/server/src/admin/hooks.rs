@@ -1,0 +1,233 @@
+//! Creates, lists and revokes webhooks, and gives bots their tokens. A bot's token is its password,
+//! so that each of its processes logs in as a device of its own.
+
+use super::caller::Operator;
+use super::propose::current_node;
+use super::reply::{AdminError, document};
+use super::state::AdminState;
+use super::users::{add_token, change, ensure_bot, set_password};
+use crate::context::ServerContext;
+use crate::gateway::GatewayTls;
+use axum::Json;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::Response;
+use rustchat_chat::command::{AddToken, Requester, UserAction};
+use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
+use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State as Chat;
+use rustchat_chat::time::rfc3339;
+use rustchat_chat::write::Device;
+use rustchat_wire::message::place;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// Maximum number of hooks in a cluster, so that their list fits into one answer.
+const HOOKS: usize = 2_000;
+/// Minimum length of an ID prefix that selects a hook.
+const SHORT_ID: usize = 8;
+
+/// The JSON body of a command.
+#[derive(Deserialize)]
+#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
+pub(super) enum HookRequest {
+    Add(AddRequest),
+    Revoke { hook: String },
+    AddBot { name: String, token: String },
+    BotToken { name: String, token: String },
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct AddRequest {
+    room: String,
+    name: String,
+    /// A new device ID.
+    id: String,
+    /// BLAKE3 of the token, in hexadecimal digits.
+    token_hash: String,
+    /// The beginning of the URL, if it is not this server's address.
+    base: Option<String>,
+}
+
+/// Lists the hooks, as far as this server knows.
+pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
+    let Some(ctx) = state.node() else {
+        return AdminError::unavailable("this server is not ready yet").into();
+    };
+    let hooks: Vec<_> = ctx.setup.state.read(|r| {
+        let mut hooks: Vec<_> = r.state.hooks().collect();
+        hooks.sort_by_key(|(hook, _)| hook.added_at_ms);
+        hooks.into_iter().map(|(hook, room)| description(&r.state, hook, room)).collect()
+    });
+    document(StatusCode::OK, &json!({ "hooks": hooks, "result": "done" }))
+}
+
+fn description(chat: &Chat, hook: &Device, room: ConversationId) -> Value {
+    json!({
+        "added_at": rfc3339(hook.added_at_ms),
+        "id": hook.id.to_string(),
+        "last_at": (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
+        "name": chat.name_of(hook.user),
+        "refused": chat.hook_room(hook.id, hook.token_hash).err().map(|why| why.to_string()),
+        "room": chat.room(room).and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
+    })
+}
+
+/// Executes a command and returns the result.
+pub(super) async fn handle(
+    State(state): State<AdminState>,
+    operator: Operator,
+    Json(wanted): Json<HookRequest>,
+) -> Response {
+    let command = match &wanted {
+        HookRequest::Add(wanted) => format!("hook add {} --name {}", wanted.room, wanted.name),
+        // Not recorded: it is longer than any name or ID, so it may contain a URL's secret.
+        HookRequest::Revoke { hook } if hook.len() > 32 => "hook revoke".to_owned(),
+        HookRequest::Revoke { hook } => format!("hook revoke {hook}"),
+        HookRequest::AddBot { name, .. } => format!("bot add {name}"),
+        HookRequest::BotToken { name, .. } => format!("bot token {name}"),
+    };
+    let answer = match current_node(&state).await {
+        Ok(ctx) => {
+            let result = execute(&ctx, wanted).await;
+            result.map_or_else(Response::from, |done| document(StatusCode::OK, &done))
+        }
+        Err(answer) => answer,
+    };
+    operator.audited_as(&command, answer)
+}
+
+async fn execute(ctx: &ServerContext, wanted: HookRequest) -> Result<Value, AdminError> {
+    match wanted {
+        HookRequest::Add(wanted) => add(ctx, wanted).await,
+        HookRequest::Revoke { hook } => revoke(ctx, &hook).await,
+        HookRequest::AddBot { name, token } => add_bot(ctx, &name, token).await,
+        HookRequest::BotToken { name, token } => renew(ctx, &name, token).await,
+    }
+}
+
+async fn add(ctx: &ServerContext, wanted: AddRequest) -> Result<Value, AdminError> {
+    let (Some(device), Ok(hash)) =
+        (DeviceId::parse(&wanted.id), blake3::Hash::from_hex(&wanted.token_hash))
+    else {
+        return Err(AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal"));
+    };
+    let room = RoomName::fold(&wanted.room)
+        .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", wanted.room)))?;
+    let hook = Some(ctx.setup.state.read(|r| room_for_hook(&r.state, &room))?);
+    let (base, advice) = match wanted.base {
+        Some(base) => (base, ""),
+        None => own_base(ctx)?,
+    };
+    let token = AddToken {
+        by: Requester::Operator,
+        change: ChangeId::default(),
+        user: ensure_bot(ctx, &wanted.name).await?,
+        device,
+        token_hash: *hash.as_bytes(),
+        label: "webhook".to_owned(),
+        no_replay: false,
+        hook,
+    };
+    add_token(ctx, token).await?;
+    let text = format!(
+        "this URL posts into {room} as {}; it is not shown again. Its path works on every server \
+         that accepts webhooks",
+        wanted.name
+    );
+    Ok(json!({ "advice": advice, "base": base, "result": "done", "text": text }))
+}
+
+/// Checked before the bot is created, so that a mistake leaves no unused bot.
+fn room_for_hook(chat: &Chat, name: &RoomName) -> Result<ConversationId, AdminError> {
+    let refused = |why: Refusal| Err(AdminError::refused(format!("{name}: {why}")));
+    match chat.room_named(name).map(|room| &room.row) {
+        None => Err(AdminError::missing(format!(
+            "there is no room {name}; `rustchat rooms create` creates one"
+        ))),
+        Some(room) if room.original.is_some() => refused(Refusal::LocalOnly),
+        Some(room) if room.archived => refused(Refusal::Archived),
+        Some(_) if chat.hooks().count() >= HOOKS => {
+            Err(AdminError::refused(format!("the limit of {HOOKS} hooks is reached: revoke one")))
+        }
+        Some(room) => Ok(room.id),
+    }
+}
+
+/// Where senders reach this server, and what they must know about its certificate.
+fn own_base(ctx: &ServerContext) -> Result<(String, &'static str), AdminError> {
+    let gateway = ctx.gateways.hooks.ok_or_else(|| {
+        AdminError::refused(
+            "this server accepts no webhooks: restart it with the setting hooks = \"0.0.0.0:7443\" \
+             (--hooks), or name another one with --base",
+        )
+    })?;
+    let ip = gateway.listen.ip();
+    let port = gateway.listen.port();
+    let own = ctx.address(ctx.setup.node_id).filter(|_| ip.is_unspecified());
+    let address = own.map_or_else(|| gateway.listen.to_string(), |own| place(&own.host, port));
+    let (scheme, advice) = match gateway.tls {
+        GatewayTls::Plain => ("http", ""),
+        GatewayTls::Public => ("https", "its host must be a name in the certificate (tls_cert)"),
+        GatewayTls::Node => (
+            "https",
+            "senders do not trust this server's own certificate: set tls_cert and tls_key",
+        ),
+    };
+    Ok((format!("{scheme}://{address}"), advice))
+}
+
+async fn revoke(ctx: &ServerContext, hook: &str) -> Result<Value, AdminError> {
+    let (user, device) = ctx.setup.state.read(|r| find(&r.state, hook))?;
+    change(ctx, user, UserAction::Revoke(vec![device])).await?;
+    Ok(done(&format!("the hook {hook} is revoked")))
+}
+
+/// The only hook with this name or ID prefix.
+fn find(chat: &Chat, wanted: &str) -> Result<(UserId, DeviceId), AdminError> {
+    let bot = UserName::fold(wanted).ok().and_then(|name| Some(chat.user_named(&name)?.id));
+    let mut found = chat.hooks().map(|(hook, _)| (hook.user, hook.id)).filter(|(user, id)| {
+        Some(*user) == bot || wanted.len() >= SHORT_ID && id.to_string().starts_with(wanted)
+    });
+    match (found.next(), found.next()) {
+        (Some(only), None) => Ok(only),
+        (None, _) => Err(AdminError::missing("there is no such hook; see `rustchat hook list`")),
+        _ => Err(AdminError::malformed(format!(
+            "several hooks are called {wanted}: give the ID from `rustchat hook list`"
+        ))),
+    }
+}
+
+/// The bot with this name, and whether it has a token.
+fn bot_named(ctx: &ServerContext, name: &str) -> Option<(UserId, bool)> {
+    let name = UserName::fold(name).ok()?;
+    ctx.setup.state.read(|r| {
+        let bot = r.state.user_named(&name).filter(|user| user.account.bot)?;
+        Some((bot.id, !bot.password_hash.is_empty()))
+    })
+}
+
+async fn add_bot(ctx: &ServerContext, name: &str, token: String) -> Result<Value, AdminError> {
+    if bot_named(ctx, name).is_some_and(|(_, has_token)| has_token) {
+        let text = format!("the bot {name} exists; `rustchat bot token {name}` replaces its token");
+        return Err(AdminError::refused(text));
+    }
+    set_password(ctx, ensure_bot(ctx, name).await?, token, false).await?;
+    Ok(done(&format!(
+        "this token is not shown again. Keep it in a file, and log in with --user {name} \
+         --password-file FILE"
+    )))
+}
+
+async fn renew(ctx: &ServerContext, name: &str, token: String) -> Result<Value, AdminError> {
+    let missing = || AdminError::missing(format!("there is no bot {name}"));
+    let (bot, _) = bot_named(ctx, name).ok_or_else(missing)?;
+    set_password(ctx, bot, token, false).await?;
+    Ok(done(&format!("{name} is logged out, and needs this token now; it is not shown again")))
+}
+
+fn done(text: &str) -> Value {
+    json!({ "result": "done", "text": text })
+}

@@ -1,0 +1,71 @@
+//! Lists and revokes invitations. Servers have no codes, so an invitation's ID is the start of its
+//! code's hash.
+
+use super::caller::Operator;
+use super::propose::current_node;
+use super::reply::AdminError;
+use super::state::AdminState;
+use super::user_lists::read;
+use super::users::{done, is_prefix, submit};
+use crate::context::ServerContext;
+use axum::Json;
+use axum::extract::State;
+use axum::response::Response;
+use rustchat_chat::command::AccountCommand;
+use rustchat_chat::state::State as Chat;
+use rustchat_chat::time::rfc3339;
+use rustchat_chat::write::Invitation;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::invitation::id;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RevokeRequest {
+    /// The ID, or its start.
+    id: String,
+}
+
+/// The unused invitations that have not expired. The state drops expired ones only with the next
+/// log entry.
+fn open(chat: &Chat) -> impl Iterator<Item = &Invitation> {
+    let now_ms = now_ms();
+    chat.meta().invitations.iter().filter(move |one| !one.used && one.expires_at_ms > now_ms)
+}
+
+pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
+    let entry = |one: &Invitation| json!({ "expires_at": rfc3339(one.expires_at_ms), "id": id(one.code_hash) });
+    read(&state, |chat| Ok(json!({ "invitations": open(chat).map(entry).collect::<Vec<_>>() })))
+        .await
+}
+
+pub(super) async fn revoke(
+    State(state): State<AdminState>,
+    operator: Operator,
+    Json(wanted): Json<RevokeRequest>,
+) -> Response {
+    let response = match current_node(&state).await {
+        Ok(ctx) => revoke_by_id(&ctx, &wanted.id).await.map_or_else(Response::from, done),
+        Err(answer) => answer,
+    };
+    operator.audited_as(&format!("invite revoke {}", wanted.id), response)
+}
+
+async fn revoke_by_id(ctx: &ServerContext, typed: &str) -> Result<Value, AdminError> {
+    let matching: Vec<_> = ctx.setup.state.read(|r| {
+        open(&r.state)
+            .map(|one| one.code_hash)
+            .filter(|hash| is_prefix(typed, &id(*hash)))
+            .collect()
+    });
+    let [hash] = matching[..] else {
+        let count = if matching.is_empty() { "no" } else { "more than one" };
+        let text =
+            format!("{count} open invitation has this ID or code; see `rustchat invite list`");
+        return Err(AdminError::missing(text));
+    };
+    let is_gone = |chat: &Chat| open(chat).all(|one| one.code_hash != hash).then_some(Ok(()));
+    submit(ctx, AccountCommand::RevokeInvitation(hash), is_gone).await?;
+    Ok(json!({ "text": format!("the invitation {} is revoked", id(hash)) }))
+}

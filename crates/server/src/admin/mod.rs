@@ -1,0 +1,38 @@
+//! The HTTP server for probes, metrics and admin commands. It has a listener of its own, by default
+//! on loopback only, and stays up while the server waits for its database. Probes never ask other
+//! servers. Operators reach the same [`routes`] over the client port.
+
+mod access;
+mod accounts;
+mod audit;
+mod backup;
+mod caller;
+mod hand_over;
+mod hooks;
+mod http;
+mod invitations;
+mod links;
+mod metrics;
+mod orders;
+mod peers;
+mod propose;
+mod remote;
+mod reply;
+mod rooms;
+mod routes;
+mod shard_metrics;
+mod space;
+mod state;
+mod user_lists;
+mod user_messages;
+mod users;
+mod verify;
+
+#[cfg(test)]
+mod tests;
+
+pub(crate) use http::{bind_loopback, serve};
+pub use metrics::install;
+pub(crate) use metrics::run_upkeep;
+pub(crate) use remote::serve_remote;
+pub(crate) use state::{AdminState, ServerPhase};

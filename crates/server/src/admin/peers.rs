@@ -1,0 +1,47 @@
+//! Requests to other servers of the cluster on an administrator's behalf, over their client ports.
+
+use crate::context::ServerContext;
+use bytes::Bytes;
+use rustchat_net::admin::{Greeted, read_body};
+use rustchat_wire::message::ClientMsg;
+use rustchat_wire::proof;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::io;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Sends `body` as a POST to a route for servers, or a GET if there is none.
+pub(super) async fn ask<T: DeserializeOwned>(
+    ctx: &ServerContext,
+    node_id: u32,
+    (path, body): (&str, Option<&Value>),
+    limit: Duration,
+) -> io::Result<T> {
+    let server = ctx.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
+    let address = server.for_clients();
+    let greeted = Box::pin(Greeted::connect(&address, ctx.security())).await;
+    let greeted = greeted.map_err(io::Error::other)?;
+    let welcome = &greeted.welcome;
+    if ctx.setup.state.identity() != Some((welcome.cluster, welcome.generation))
+        || welcome.seat != node_id
+    {
+        return Err(io::Error::other(format!("another server answers at {address}")));
+    }
+    let text = proof::server_login(welcome.cluster, node_id, &welcome.challenge);
+    let signature = ctx.keys.as_ref().map(|identity| identity.keys().hint.sign(&text).to_vec());
+    let login = ClientMsg::Token {
+        name: ctx.setup.node_id.to_string(),
+        token: Bytes::new(),
+        signature: signature.unwrap_or_default().into(),
+    };
+    let mut connection = Box::pin(greeted.log_in(&login)).await.map_err(io::Error::other)?;
+    let answer = timeout(limit, connection.send(&address, path, body)).await??;
+    let status = answer.status();
+    let body = read_body(answer.into_body()).await?;
+    if status.is_success() {
+        return Ok(serde_json::from_slice(&body)?);
+    }
+    let said: Value = serde_json::from_slice(&body).unwrap_or_default();
+    Err(io::Error::other(said["text"].as_str().unwrap_or(status.as_str())))
+}

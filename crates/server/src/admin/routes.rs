@@ -1,0 +1,138 @@
+//! The HTTP routes, and the handlers of probes, metrics, status and events.
+
+use super::caller::Caller;
+use super::state::AdminState;
+use super::{
+    access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, rooms,
+    space, user_lists, users, verify,
+};
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::from_fn_with_state;
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+use rustchat_chat::limits;
+use rustchat_net::survey::ask_all;
+use rustchat_os::clock::now_ms;
+use rustchat_report::health::{self, Check};
+use rustchat_report::{document, judge};
+use serde::Deserialize;
+use serde_json::json;
+
+/// All routes, for one connection.
+pub(super) fn routes(state: AdminState, caller: Caller) -> Router {
+    let unrecorded = from_fn_with_state(state.clone(), access::unrecorded);
+    Router::new()
+        .route("/livez", get(livez))
+        .route("/readyz", get(readyz))
+        .route("/metrics", get(metrics))
+        .route("/v1/status", get(status))
+        .route("/v1/events", get(events))
+        .route("/v1/audit", get(audit::page).route_layer(unrecorded))
+        .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
+        .layer(Extension(caller))
+        .with_state(state)
+}
+
+/// The routes for another server of the cluster.
+pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
+    Router::new()
+        .route("/v1/audit", get(audit::page))
+        .route("/v1/digests", post(verify::digests))
+        .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
+        .layer(Extension(caller))
+        .with_state(state)
+}
+
+/// The routes for administrators only.
+fn commands() -> Router<AdminState> {
+    Router::new()
+        .route("/v1/backup", get(backup::send).post(backup::confirm))
+        .route("/v1/orders", post(orders::handle))
+        .route(
+            "/v1/registration",
+            get(accounts::show_registration).post(accounts::set_registration),
+        )
+        .route("/v1/invitations", get(invitations::list).post(accounts::invite))
+        .route("/v1/invitations/revoke", post(invitations::revoke))
+        .route("/v1/users", get(user_lists::list).post(users::handle))
+        .route("/v1/hooks", get(hooks::list).post(hooks::handle))
+        .route("/v1/links", post(links::handle))
+        .route("/v1/rooms", get(rooms::list).post(rooms::handle))
+        .route("/v1/retention", get(space::show_retention).post(space::set_retention))
+        .route("/v1/retention/scrub", post(space::scrub))
+        .route("/v1/quotas", get(space::show_quotas).post(space::set_quota))
+        .route("/v1/verify", post(verify::run))
+}
+
+#[derive(Deserialize)]
+struct ProbeQuery {
+    /// Checks to leave out, separated by commas.
+    #[serde(default)]
+    exclude: String,
+    /// Leave out checks that fail on all nodes at once, so that a load balancer does not remove
+    /// them all.
+    local: Option<String>,
+    /// Also fail while copies of the history are missing.
+    copies: Option<String>,
+}
+
+async fn livez(State(state): State<AdminState>) -> Response {
+    probe(&health::live(state.silence()))
+}
+
+async fn readyz(State(state): State<AdminState>, Query(wanted): Query<ProbeQuery>) -> Response {
+    let mut checks = health::live(state.silence());
+    match state.current_status(None) {
+        Some(status) => {
+            checks.extend(health::ready(&status));
+            checks.extend(wanted.copies.is_some().then(|| health::copies(&status)));
+        }
+        None => checks.push(Check::new("storage", false, "it is being opened")),
+    }
+    let mut left_out: Vec<&str> = wanted.exclude.split(',').collect();
+    if wanted.local.is_some() {
+        left_out.push("leader");
+    }
+    checks.retain(|check| !left_out.contains(&check.name));
+    probe(&checks)
+}
+
+fn probe(checks: &[Check]) -> Response {
+    let ok = checks.iter().all(|check| check.ok);
+    let code = if ok { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    (code, health::lines(checks)).into_response()
+}
+
+async fn metrics(State(state): State<AdminState>) -> Response {
+    let kind = [(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")];
+    match metrics::text(&state) {
+        Some(text) => (kind, text).into_response(),
+        None => (StatusCode::NOT_FOUND, "this process keeps no metrics\n").into_response(),
+    }
+}
+
+/// The status of the whole cluster. Every node is asked directly.
+async fn status(State(state): State<AdminState>) -> Response {
+    let targets = vec![state.client().to_owned()];
+    let rows = ask_all(targets, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
+    let judgement = judge::judge(&rows);
+    let from = state.current_status(None).map(|status| status.seat);
+    reply::document(StatusCode::OK, &document::document(&rows, &judgement, now_ms(), from))
+}
+
+#[derive(Deserialize)]
+struct EventsQuery {
+    /// The ID of the last event that the caller has.
+    #[serde(default)]
+    after: u64,
+}
+
+/// This node's events, oldest first.
+async fn events(State(state): State<AdminState>, Query(after): Query<EventsQuery>) -> Response {
+    let events =
+        state.current_status(Some(after.after)).map(|status| status.events).unwrap_or_default();
+    let events: Vec<_> = events.iter().map(document::event).collect();
+    reply::document(StatusCode::OK, &json!({ "events": events, "schema": 1 }))
+}

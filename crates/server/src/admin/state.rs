@@ -1,0 +1,84 @@
+//! The data for HTTP answers: the status of the running node or, while there is none, its last one.
+
+use crate::context::ServerContext;
+use crate::liveness::Liveness;
+use crate::status;
+use rustchat_net::security::Security;
+use rustchat_wire::status::Status;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+
+/// What the server is doing.
+#[derive(Clone, Default)]
+pub(crate) enum ServerPhase {
+    /// It opens its store for the first time.
+    #[default]
+    Starting,
+    Serving(Arc<ServerContext>),
+    /// It waits for its database.
+    Unavailable(watch::Receiver<Status>),
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct AdminState {
+    phase: watch::Receiver<ServerPhase>,
+    liveness: watch::Receiver<Liveness>,
+    started: Instant,
+    /// `host:port` of the server's own client port.
+    client: String,
+    /// How the servers of the cluster prove their identity.
+    security: Security,
+}
+
+impl AdminState {
+    /// `liveness` receives the server's keepalives. `client` is `host:port` of its client port, and
+    /// `security` is for connections to other servers.
+    #[must_use]
+    pub fn new(
+        phase: watch::Receiver<ServerPhase>,
+        liveness: watch::Receiver<Liveness>,
+        client: String,
+        security: Security,
+    ) -> Self {
+        Self { phase, liveness, started: Instant::now(), client, security }
+    }
+
+    /// The state for a connection that ends with this node.
+    pub(super) fn of_node(ctx: &Arc<ServerContext>) -> Self {
+        let phase = watch::channel(ServerPhase::Serving(Arc::clone(ctx))).1;
+        let client = ctx.address(ctx.setup.node_id).unwrap_or_default().for_clients();
+        Self::new(phase, ctx.liveness.clone(), client, ctx.security())
+    }
+
+    pub(super) const fn security(&self) -> Security {
+        self.security
+    }
+
+    /// The node, while one is running.
+    pub(super) fn node(&self) -> Option<Arc<ServerContext>> {
+        match &*self.phase.borrow() {
+            ServerPhase::Serving(ctx) => Some(Arc::clone(ctx)),
+            ServerPhase::Starting | ServerPhase::Unavailable(_) => None,
+        }
+    }
+
+    /// The server's status; `None` until its store is open.
+    pub(super) fn current_status(&self, events_after: Option<u64>) -> Option<Status> {
+        match &*self.phase.borrow() {
+            ServerPhase::Starting => None,
+            ServerPhase::Serving(ctx) => Some(status::answer(ctx, events_after)),
+            ServerPhase::Unavailable(known) => Some(known.borrow().clone()),
+        }
+    }
+
+    /// The time since the server's last keepalive.
+    pub(super) fn silence(&self) -> Duration {
+        self.liveness.borrow().at.unwrap_or(self.started).elapsed()
+    }
+
+    pub(super) fn client(&self) -> &str {
+        &self.client
+    }
+}

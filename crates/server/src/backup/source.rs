@@ -1,0 +1,211 @@
+//! Turns a store, and the state at one applied index, into the bytes of a backup. It works a piece
+//! at a time, so memory does not grow with the history, and the store remains in use meanwhile.
+
+use super::BackupError;
+use super::file::{PieceKind, Writer, encode_rows};
+use super::manifest::{self, Counts, Header};
+use crate::gather::{Merger, Pinned};
+use bytes::Bytes;
+use futures::Stream;
+use rustchat_chat::limits;
+use rustchat_chat::shards::Slots;
+use rustchat_chat::write::{Meta, Write};
+use rustchat_store::record::{Checkpoint, Row, Table};
+use rustchat_store::shards::history_values;
+use rustchat_store::{Store, clear_deleted};
+use rustchat_wire::peer::export::ExportPlace;
+use rustchat_wire::stored;
+use std::io;
+use std::sync::Arc;
+
+/// Facts for the backup's header that do not come from the store.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BackupOptions {
+    /// When the backup is made, in milliseconds of Unix time.
+    pub at_ms: u64,
+    /// Made from the store of a stopped server.
+    pub offline: bool,
+    /// No majority confirmed that the data is current.
+    pub stale: bool,
+    /// Slots whose holders cannot be read.
+    pub missing: Slots,
+    /// Slots in which the cluster has lost messages.
+    pub incomplete: Slots,
+}
+
+/// Where the messages come from.
+pub(super) enum History {
+    /// The store of a stopped server, its complete slots, and how far it has been read.
+    Stored {
+        store: Arc<dyn Store>,
+        complete: Slots,
+        after: Option<ExportPlace>,
+    },
+    Gathered(Box<Merger<Pinned>>),
+}
+
+impl History {
+    async fn next(&mut self, upto: u64) -> Result<Option<Vec<Row>>, BackupError> {
+        match self {
+            Self::Stored { store, complete, after } => {
+                let page = store.export(*after, upto, limits::SNAPSHOT_PAGE).await?;
+                let Some((mut rows, last)) = page else { return Ok(None) };
+                *after = Some(last);
+                clear_deleted(&**store, *complete, history_values(&mut rows)).await?;
+                Ok(Some(rows))
+            }
+            Self::Gathered(merger) => Ok(merger.next().await?),
+        }
+    }
+}
+
+/// The bytes of a backup, in order.
+pub struct Source {
+    writer: Writer,
+    counts: Counts,
+    /// The first piece.
+    head: Header,
+    step: Stage,
+    state: std::vec::IntoIter<Row>,
+}
+
+/// What follows the head.
+enum Stage {
+    History(History),
+    State,
+    Ended,
+}
+
+impl Source {
+    /// The backup of `state` at the checkpoint `checkpoint`, with the history up to it.
+    ///
+    /// # Errors
+    /// There is no cluster yet.
+    pub(super) fn new(
+        store: &dyn Store,
+        checkpoint: &Checkpoint,
+        state: Vec<Row>,
+        history: History,
+        about: &BackupOptions,
+    ) -> Result<Self, BackupError> {
+        let nothing = || BackupError::Refused("there is no cluster yet: nothing to back up".into());
+        let applied = checkpoint.applied.ok_or_else(nothing)?;
+        let meta = state.iter().find(|row| row.table == Table::Meta).and_then(meta_of);
+        let meta = meta.ok_or_else(nothing)?;
+        let head = Header {
+            applied: applied.into(),
+            at_ms: about.at_ms,
+            cluster: meta.cluster.to_string(),
+            cluster_name: meta.name,
+            format: manifest::format_for(meta.format),
+            generation: meta.generation,
+            hash: manifest::hex(&checkpoint.hash),
+            incomplete_slots: about.incomplete.iter().collect(),
+            members: manifest::members(checkpoint),
+            missing_slots: about.missing.iter().collect(),
+            offline: about.offline,
+            node_id: store.identity().node_id,
+            stale: about.stale,
+            store: store.kind().to_owned(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+        };
+        Ok(Self {
+            writer: Writer::new(),
+            counts: Counts::default(),
+            head,
+            step: Stage::History(history),
+            state: state.into_iter(),
+        })
+    }
+
+    /// Returns the next bytes; `None` after the last.
+    ///
+    /// # Errors
+    /// The history cannot be read. The backup is useless then.
+    pub async fn next(&mut self) -> Result<Option<Bytes>, BackupError> {
+        if self.writer.pieces == 0 {
+            return Ok(Some(self.writer.piece(PieceKind::Head, &json(&self.head)?)));
+        }
+        match &mut self.step {
+            Stage::History(history) => {
+                let Some(rows) = history.next(self.head.applied.index).await? else {
+                    self.step = Stage::State;
+                    return Ok(Some(self.state_piece()?));
+                };
+                rows.iter().try_for_each(|row| count(&mut self.counts, row))?;
+                Ok(Some(self.writer.piece(PieceKind::Rows, &encode_rows(rows))))
+            }
+            Stage::State => Ok(Some(self.state_piece()?)),
+            Stage::Ended => Ok(None),
+        }
+    }
+
+    /// A page of the state, or the counts after the last one.
+    fn state_piece(&mut self) -> Result<Bytes, BackupError> {
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        while bytes < limits::SNAPSHOT_PAGE {
+            let Some(row) = self.state.next() else { break };
+            count(&mut self.counts, &row)?;
+            bytes += row.key.len() + row.value.len();
+            rows.push(row);
+        }
+        if rows.is_empty() {
+            self.step = Stage::Ended;
+            self.counts.pieces = self.writer.pieces;
+            let counts = json(&self.counts)?;
+            return Ok(self.writer.piece(PieceKind::Counts, &counts));
+        }
+        Ok(self.writer.piece(PieceKind::Rows, &encode_rows(rows)))
+    }
+
+    /// Returns the bytes as a stream, which ends after the first error.
+    pub(crate) fn into_stream(self) -> impl Stream<Item = io::Result<Bytes>> + Send {
+        futures::stream::unfold(Some(self), |source| async {
+            let mut source = source?;
+            match source.next().await {
+                Ok(Some(bytes)) => Some((Ok(bytes), Some(source))),
+                Ok(None) => None,
+                Err(error) => {
+                    tracing::warn!(%error, "a backup was aborted");
+                    Some((Err(io::Error::other(error)), None))
+                }
+            }
+        })
+    }
+}
+
+fn json(document: &impl serde::Serialize) -> io::Result<Vec<u8>> {
+    serde_json::to_vec(document).map_err(io::Error::other)
+}
+
+/// The cluster that a row describes, once it is founded.
+pub(super) fn meta_of(row: &Row) -> Option<Meta> {
+    match stored::write_of(row) {
+        Ok(Write::Meta(meta)) if meta.generation > 0 => Some(meta),
+        _ => None,
+    }
+}
+
+/// Adds a row to the counts.
+///
+/// # Errors
+/// A row of history cannot be read.
+pub(super) fn count(counts: &mut Counts, row: &Row) -> Result<(), BackupError> {
+    match row.table {
+        Table::History => {
+            let (runs, _) = stored::decode_runs(row.value.clone()).map_err(super::damaged)?;
+            counts.messages += runs.iter().map(rustchat_chat::message::Run::count).sum::<u64>();
+            counts.history_rows += 1;
+        }
+        Table::SentIndex | Table::HistoryIndex | Table::Exports => counts.history_rows += 1,
+        table => {
+            counts.state_rows += 1;
+            counts.users += u64::from(table == Table::Users);
+            counts.devices += u64::from(table == Table::Devices);
+            counts.conversations += u64::from(table == Table::Conversations);
+            counts.rooms += u64::from(table == Table::Rooms);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,67 @@
+//! Listens on an address that may not exist yet, or that an exiting process still holds.
+
+use super::config::ServeError;
+use super::liveness::Liveness;
+use rustchat_chat::limits;
+use std::io::ErrorKind::{AddrInUse, AddrNotAvailable};
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+/// Pause between two attempts.
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
+/// The same warning is logged again after this time.
+const WARNING_INTERVAL: Duration = Duration::from_secs(600);
+
+/// Listens on `address` as soon as that is possible; `None` if the server is stopped first. `what`
+/// names the purpose of the address in messages.
+///
+/// # Errors
+/// An error that waiting does not resolve.
+pub(super) async fn bind(
+    what: &'static str,
+    address: SocketAddr,
+    stop: &CancellationToken,
+    liveness: &watch::Sender<Liveness>,
+) -> Result<Option<TcpListener>, ServeError> {
+    let mut told: Option<Instant> = None;
+    loop {
+        let error = match TcpListener::bind(address).await {
+            Ok(listener) => {
+                if told.is_some() {
+                    tracing::info!(%address, "now listening for {what}");
+                    liveness.send_modify(|liveness| liveness.unavailable = None);
+                }
+                return Ok(Some(listener));
+            }
+            Err(error) => error,
+        };
+        let why = match error.kind() {
+            AddrInUse => {
+                format!("another process listens on {address}: end it, or choose another port")
+            }
+            AddrNotAvailable => format!(
+                "this machine does not have the address {address} yet: behind a router or in a \
+                 container write listen = \"0.0.0.0\" in nodes.conf"
+            ),
+            _ => return Err(ServeError::Listen { what, address, error }),
+        };
+        if told.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
+            tracing::warn!("cannot listen for {what} yet: {why}");
+            told = Some(Instant::now());
+        }
+        liveness.send_modify(|liveness| {
+            // Keepalives need not be more frequent than this.
+            if liveness.at.is_none_or(|at| at.elapsed() >= limits::LIVENESS_INTERVAL) {
+                (liveness.beats, liveness.at) = (liveness.beats + 1, Some(Instant::now()));
+            }
+            liveness.unavailable = Some(why);
+        });
+        if stop.run_until_cancelled(sleep(RETRY_INTERVAL)).await.is_none() {
+            return Ok(None);
+        }
+    }
+}

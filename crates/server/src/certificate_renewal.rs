@@ -1,0 +1,105 @@
+//! Watches a server's certificate while it runs: renews it if this machine can, loads one that an
+//! administrator renewed, and warns before it expires.
+
+use super::context::ServerContext;
+use rustchat_chat::limits;
+use rustchat_net::tls::{Identity, KeysError, PublicCertificate};
+use rustchat_os::clock::now_ms;
+use std::sync::Arc;
+use std::time::SystemTime;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+const DAY_MS: u64 = 24 * 3600 * 1000;
+/// The server warns from this many days before the certificate expires.
+const EXPIRING_DAYS: u64 = 30;
+
+/// Watches the server's keys until the server stops.
+pub(super) async fn run(ctx: Arc<ServerContext>) {
+    let Some(identity) = ctx.keys.clone() else { return };
+    let alone = ctx.servers().len() == 1;
+    let watch = async {
+        let mut told = None;
+        let mut failed = None;
+        loop {
+            let again = Arc::clone(&identity);
+            match tokio::task::spawn_blocking(move || renew_if_due(&again, alone)).await {
+                Ok(looked) => report(looked, &identity, &mut failed),
+                Err(why) => tracing::error!(%why, "cannot check the server's certificate"),
+            }
+            let keys = identity.keys();
+            let left = keys.until_ms.saturating_sub(now_ms()) / DAY_MS;
+            if left < EXPIRING_DAYS && told != Some(left) {
+                told = Some(left);
+                tracing::warn!(
+                    days = left,
+                    "the server's certificate expires on {}: run `rustchat keys node {} --renew` \
+                     on the machine with the cluster's key",
+                    keys.dates().1,
+                    ctx.setup.node_id
+                );
+            }
+            sleep(limits::KEYS_POLL_INTERVAL).await;
+        }
+    };
+    ctx.stop.run_until_cancelled(watch).await;
+}
+
+/// Renews the certificate if possible and loads a new one. Returns whether there was one.
+fn renew_if_due(identity: &Identity, alone: bool) -> Result<bool, KeysError> {
+    let renewed = identity.renew(alone, SystemTime::now());
+    // Reload even if the renewal failed: an administrator may have put a new certificate there.
+    let taken = identity.reload()?;
+    renewed.map(|_| taken)
+}
+
+/// Logs the result; the same failure only once.
+fn report(looked: Result<bool, KeysError>, identity: &Identity, failed: &mut Option<String>) {
+    match looked {
+        Ok(true) => {
+            tracing::info!(until = identity.keys().dates().1, "the renewed certificate is in use");
+            *failed = None;
+        }
+        Ok(false) => *failed = None,
+        Err(why) => {
+            let why = why.to_string();
+            if failed.as_ref() != Some(&why) {
+                tracing::error!(why, "the server keeps its old certificate");
+                *failed = Some(why);
+            }
+        }
+    }
+}
+
+/// Loads the certificate for IRC and webhooks whenever its files change, and warns daily before it
+/// expires. Files that cannot be used do not stop the server: the cluster needs its vote.
+pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
+    let watch = async {
+        let mut failed = None;
+        let mut warned_on_day = None;
+        loop {
+            let again = Arc::clone(&certificate);
+            let loaded = tokio::task::spawn_blocking(move || again.load(SystemTime::now())).await;
+            let loaded = match loaded {
+                Ok(loaded) => loaded.map_err(|why| why.to_string()),
+                Err(why) => Err(why.to_string()),
+            };
+            match &loaded {
+                Ok(true) => tracing::info!("a new certificate for IRC and webhooks is in use"),
+                Err(why) if failed.as_ref() != Some(why) => {
+                    tracing::error!(why, "check tls_cert and tls_key, which IRC and webhooks need");
+                }
+                _ => {}
+            }
+            failed = loaded.err();
+            let today = now_ms() / DAY_MS;
+            if let Some(warning) = certificate.expiry_warning(now_ms() / 1000)
+                && warned_on_day.replace(today) != Some(today)
+            {
+                tracing::warn!("{warning}: renew it");
+            }
+            sleep(limits::KEYS_POLL_INTERVAL).await;
+        }
+    };
+    stop.run_until_cancelled(watch).await;
+}

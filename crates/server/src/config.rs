@@ -1,0 +1,163 @@
+//! A server's configuration, and why it may fail.
+
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use rustchat_net::tls::{Identity, PublicCertificate};
+use rustchat_raft::types::{StartError, StopReason};
+use rustchat_raft::{Founders, NodeConfig};
+use rustchat_store::{Store, StoreError};
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+/// Where a server keeps its data.
+#[derive(Clone)]
+pub enum StoreSpec {
+    /// In the data directory.
+    Embedded,
+    /// In the MongoDB database at this URL.
+    Mongo(String),
+    /// In a store that is already open. It is closed when the server stops.
+    Open(Arc<dyn Store>),
+}
+
+#[derive(Clone)]
+pub struct ServerConfig {
+    pub cluster_name: String,
+    /// The cluster's ID, if `nodes.conf` has one.
+    pub cluster: Option<ClusterId>,
+    /// Who may found the cluster if this server has no data.
+    pub founders: Founders,
+    /// The ID for a cluster founded by this server; `None`: a random one.
+    pub founding_id: Option<ClusterId>,
+    /// Commands to propose right after the founding, if this server founds the cluster.
+    pub first_commands: Vec<rustchat_chat::command::Command>,
+    pub node_id: u32,
+    /// All servers, including this one.
+    pub nodes: Vec<NodeConfig>,
+    pub client_listen: SocketAddr,
+    pub peer_listen: SocketAddr,
+    /// HTTP address for probes, metrics and admin commands; `None`: disabled.
+    pub admin_listen: Option<SocketAddr>,
+    pub irc_listen: Option<SocketAddr>,
+    /// The server's name in IRC replies.
+    pub irc_name: String,
+    pub hooks_listen: Option<SocketAddr>,
+    /// The operator's certificate for IRC and webhooks.
+    pub public_certificate: Option<Arc<PublicCertificate>>,
+    /// How long the audit trail is kept.
+    pub audit_days: u32,
+    /// This server's keys; `None`: connections are neither encrypted nor authenticated.
+    pub keys: Option<Arc<Identity>>,
+    /// UDP port for discovery, by clients and between clusters; `None`: disabled.
+    pub discovery_port: Option<u16>,
+    /// `host:port` of servers of other clusters that discovery does not find.
+    pub links: Vec<String>,
+    /// Trust other clusters when they are first discovered.
+    pub trust_new_links: bool,
+    /// Directory of the embedded store.
+    pub data: PathBuf,
+    pub store: StoreSpec,
+    /// Move a rejected data directory aside and join as a new member.
+    pub rejoin: bool,
+    /// Log bytes since the last snapshot that trigger the next one.
+    pub snapshot_log_bytes: u64,
+    /// Size of one log file of the embedded store, in bytes.
+    pub log_file_bytes: usize,
+    /// The sharding settings, which may change while the server runs.
+    pub shards: watch::Receiver<ShardSettings>,
+}
+
+/// A server's settings for the placement of the history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShardSettings {
+    /// Its share of the history, relative to the other servers'; 0: none.
+    pub capacity: u32,
+    /// Servers that hold each slot. The highest number of all members counts.
+    pub copies: u32,
+    /// How long a server is down before others take over its slots.
+    pub repair_after: Duration,
+    /// Rate limit for copying history, in bytes per second.
+    pub move_rate: u64,
+}
+
+impl Default for ShardSettings {
+    fn default() -> Self {
+        Self {
+            capacity: 1,
+            copies: limits::COPIES,
+            repair_after: limits::REPAIR_AFTER,
+            move_rate: limits::MOVE_RATE,
+        }
+    }
+}
+
+/// Why a server did not start, or stopped. The text says what to do.
+#[derive(Debug, thiserror::Error)]
+pub enum ServeError {
+    /// The configuration is wrong, or the data belongs to another server or cluster (exit 78).
+    #[error("{0}")]
+    Config(String),
+    /// The data is damaged, rejected by the other servers, or of a newer program (exit 65).
+    #[error("{0}")]
+    Data(String),
+    /// A write or a sync failed (exit 74).
+    #[error("{0}")]
+    Disk(String),
+    /// The server cannot listen on an address (exit 69).
+    #[error("cannot listen for {what} on {address}: {error}")]
+    Listen {
+        /// The purpose of the address, such as "clients".
+        what: &'static str,
+        address: SocketAddr,
+        error: io::Error,
+    },
+    /// The database is unreachable (exit 69).
+    #[error("{0}")]
+    Unavailable(String),
+    /// Raft or a thread failed: restart the process (exit 70).
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<StoreError> for ServeError {
+    fn from(error: StoreError) -> Self {
+        let text = error.to_string();
+        match error {
+            StoreError::Io(_) => Self::Disk(text),
+            StoreError::Corrupt(_) | StoreError::NewerFormat(_) => Self::Data(text),
+            StoreError::NotOurs(_) => Self::Config(text),
+            StoreError::Unavailable(_) => Self::Unavailable(text),
+        }
+    }
+}
+
+impl ServeError {
+    /// Converts the error of a node that was to listen on `address`.
+    #[must_use]
+    pub(crate) fn of_start(error: StartError, address: SocketAddr) -> Self {
+        match error {
+            StartError::Store(error) => error.into(),
+            StartError::Listen(error) => Self::Listen { what: "the other servers", address, error },
+            StartError::Config(text) => Self::Config(text),
+        }
+    }
+
+    /// Converts a node's reason to stop; `None` for a regular shutdown.
+    #[must_use]
+    pub(crate) fn of_stop(reason: StopReason) -> Option<Self> {
+        match reason {
+            StopReason::Shutdown => None,
+            StopReason::Disk(text) => Some(Self::Disk(text)),
+            StopReason::Corrupt(text)
+            | StopReason::NewerFormat(text)
+            | StopReason::Refused(text) => Some(Self::Data(text)),
+            StopReason::NotOurs(text) => Some(Self::Config(text)),
+            StopReason::Unavailable(text) => Some(Self::Unavailable(text)),
+            StopReason::Raft(text) => Some(Self::Failed(text)),
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Answers clients that send messages while the servers' disks are full.
+
+use super::context::lock;
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::ServerMsg;
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// A device that was told the reason is told again after this time.
+const REPEAT_AFTER: Duration = Duration::from_secs(600);
+/// Maximum number of devices remembered as notified. Further ones get only `Busy`.
+const DEVICES: usize = 4096;
+/// Delay before a device that was told the reason reconnects to read, in milliseconds.
+const RETRY_AFTER_MS: u32 = 1_000;
+/// Delay before a device sends again, in milliseconds.
+const RESEND_AFTER_MS: u32 = 2_000;
+const TEXT: &str = "the servers' disks are nearly full: an administrator must free space. New \
+                    messages wait on this device until then; older ones can be read";
+
+/// The devices that were told the reason, and when.
+#[derive(Debug, Default)]
+pub(crate) struct DiskFullNotices(Mutex<BTreeMap<DeviceId, Instant>>);
+
+impl DiskFullNotices {
+    /// Answers a device that wants to send. Only `GoAway` carries a text, so each device gets it
+    /// once. It then reconnects to read, and gets `Busy` whenever it sends.
+    pub(crate) fn answer(&self, device: DeviceId, now: Instant) -> ServerMsg {
+        let mut told = lock(&self.0);
+        let knows = told.get(&device).is_some_and(|at| now.duration_since(*at) < REPEAT_AFTER);
+        if !knows && told.len() >= DEVICES {
+            told.retain(|_, at| now.duration_since(*at) < REPEAT_AFTER);
+        }
+        if knows || told.len() >= DEVICES {
+            return ServerMsg::Busy { retry_after_ms: RESEND_AFTER_MS };
+        }
+        told.insert(device, now);
+        ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text: TEXT.to_owned() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_device_hears_the_reason_once_and_then_only_waits() {
+        let told = DiskFullNotices::default();
+        let now = Instant::now();
+        let is_told = |device: u32, at| {
+            let mut id = [0; 16];
+            id[..4].copy_from_slice(&device.to_be_bytes());
+            matches!(told.answer(DeviceId(id), at), ServerMsg::GoAway { .. })
+        };
+        assert!(is_told(0, now) && !is_told(0, now) && is_told(0, now + REPEAT_AFTER));
+        assert_eq!((1..10_000).filter(|device| is_told(*device, now)).count(), DEVICES - 1);
+        assert!(is_told(10_001, now + REPEAT_AFTER), "the old ones are forgotten");
+    }
+}

@@ -1,0 +1,136 @@
+//! Discovers other clusters while this node leads, by UDP and at configured addresses.
+//! [`rustchat_federation::discovery`] decides what to do with the answers.
+
+use crate::backup::succession::is_copy;
+use crate::context::ServerContext;
+use futures::future::join_all;
+use rustchat_chat::limits;
+use rustchat_federation::announcement::announcement;
+use rustchat_federation::dial::probe_address;
+use rustchat_federation::discovery::{Announcement, ClusterDiscovery, LocalView, Probe};
+use rustchat_federation::{ConnectionState, LocalCluster};
+use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
+use rustchat_net::discovery::datagram::{Answer, Purpose};
+use rustchat_net::security::Security;
+use rustchat_wire::message::ServerAddress;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+
+/// How long to wait for UDP answers: for the first one, and for more after it.
+const RESPONSE_TIMEOUT: ResponseTimeout =
+    ResponseTimeout { silence: Duration::from_millis(500), others: Duration::from_millis(300) };
+
+/// How to discover other clusters.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DiscoveryConfig {
+    /// UDP port for discovery; `None`: disabled.
+    pub port: Option<u16>,
+    /// `host:port` of servers of other clusters.
+    pub addresses: Vec<String>,
+    /// Trust other clusters when they are first discovered.
+    pub trust_new: bool,
+}
+
+/// Looks for other clusters until the server stops.
+pub async fn run(ctx: Arc<ServerContext>, config: DiscoveryConfig) {
+    let stop = ctx.stop.clone();
+    stop.run_until_cancelled(async {
+        let mut status = ctx.node.status();
+        while status.wait_for(|status| status.leads_with_quorum).await.is_ok() {
+            let mut discovery =
+                ClusterDiscovery::new(config.addresses.clone(), config.trust_new, Instant::now());
+            while status.borrow().leads_with_quorum {
+                round(&ctx, &mut discovery, config.port).await;
+                sleep(limits::DISCOVERY_INTERVAL).await;
+            }
+        }
+    })
+    .await;
+}
+
+/// This cluster's identity and links; `None` if it cannot have links.
+fn local_view(ctx: &ServerContext) -> Option<LocalView> {
+    let key = ctx.keys()?.fingerprint.into();
+    let name = ctx.setup.cluster_name.clone();
+    let mut known = ctx.setup.state.read(|r| {
+        let meta = r.state.meta();
+        let ids = std::iter::once(meta.cluster).chain(meta.former.iter().copied()).collect();
+        let links = r.state.links().cloned().collect();
+        let down = Default::default();
+        LocalView { ids, name, key, links, down, now_ms: ctx.node.now_ms() }
+    });
+    // A restored copy must not act for the original cluster.
+    known.ids.first().filter(|id| **id != Default::default() && !is_copy(**id))?;
+    let is_down =
+        |number: &u64| matches!(ctx.link_statuses.of(*number).connection, ConnectionState::Down(_));
+    known.down = known.links.iter().map(|link| link.number).filter(is_down).collect();
+    Some(known)
+}
+
+async fn round(ctx: &ServerContext, discovery: &mut ClusterDiscovery, port: Option<u16>) {
+    let Some(before) = local_view(ctx) else { return };
+    let probes = discovery.probes(&before, Instant::now());
+    let looked = join_all(probes.iter().map(probe));
+    let (mut all, looked) = tokio::join!(announced_clusters(&before, port), looked);
+    for (probe, announcement) in probes.iter().zip(looked) {
+        discovery.on_probe(probe, announcement.is_some(), Instant::now());
+        all.extend(announcement);
+    }
+    // The state may have changed meanwhile.
+    let Some(now) = local_view(ctx) else { return };
+    for command in discovery.on_round(now, all, Instant::now()) {
+        if !ctx.propose(&command) {
+            return;
+        }
+    }
+}
+
+/// Asks for other clusters by UDP.
+async fn announced_clusters(known: &LocalView, port: Option<u16>) -> Vec<Announcement> {
+    let Some(port) = port else { return Vec::new() };
+    let judge = |answer: &Answer| match answer.signer {
+        Some(_) if !known.ids.contains(&answer.cluster) => AnswerUse::Keep,
+        _ => AnswerUse::Ignore,
+    };
+    let answers =
+        async { ask(&broadcast_addresses(port)?, Purpose::Cluster, RESPONSE_TIMEOUT, judge).await };
+    let answers = answers.await.inspect_err(|why| {
+        tracing::debug!(event = "seek.failed", %why, "cannot search the network for clusters");
+    });
+    let read = |answer: Answer| {
+        let key = answer.signer?;
+        let at = answer.leader.for_clients();
+        let cluster = announcement(answer.cluster, &answer.cluster_name, key, &at)?;
+        Some(Announcement { cluster, by_answer: true, others: addresses(&answer.members) })
+    };
+    answers.unwrap_or_default().into_iter().filter_map(read).collect()
+}
+
+/// Finds out which cluster is at an address. Sends it only a hello.
+async fn probe(wanted: &Probe) -> Option<Announcement> {
+    let (cluster, key) = wanted.whose.unzip();
+    let looked = probe_address(&wanted.address, Security::of(key), cluster);
+    let connection = match timeout(limits::LINK_CONNECT, looked).await {
+        Ok(Ok(connection)) => connection,
+        Ok(Err(why)) => {
+            let address = &wanted.address;
+            tracing::debug!(event = "seek.unseen", address, %why, "no cluster at this address");
+            return None;
+        }
+        Err(_) => return None,
+    };
+    let met = &connection.welcome;
+    tracing::debug!(
+        event = "seek.met",
+        address = wanted.address,
+        name = met.cluster_name,
+        "found a cluster"
+    );
+    let hear = announcement(met.cluster, &met.cluster_name, connection.key()?, &wanted.address)?;
+    Some(Announcement { cluster: hear, by_answer: false, others: addresses(&met.servers) })
+}
+
+fn addresses(servers: &[ServerAddress]) -> Vec<String> {
+    servers.iter().take(limits::LINK_SERVERS).map(ServerAddress::for_clients).collect()
+}

@@ -1,0 +1,79 @@
+//! The status of other clusters and of the links to them, as this server reports it.
+
+use crate::context::ServerContext;
+use rustchat_chat::link::{Link, Stop, Trust};
+use rustchat_chat::state::State;
+use rustchat_federation::{ConnectionState, LinkStatus};
+use rustchat_net::tls::Fingerprint;
+use rustchat_wire::code::{LinkConnection, LinkTrust};
+use rustchat_wire::status::LinkView;
+use rustchat_wire::status_details::LinkDetails;
+
+/// All known clusters, ordered by their numbers.
+#[must_use]
+pub(crate) fn link_views(ctx: &ServerContext) -> Vec<LinkView> {
+    let statuses = &ctx.link_statuses;
+    ctx.setup
+        .state
+        .read(|r| r.state.links().map(|l| link_view(&r.state, l, &statuses.of(l.number))).collect())
+}
+
+#[must_use]
+pub(crate) fn link_details(ctx: &ServerContext) -> Vec<LinkDetails> {
+    let details = |&Link { cluster, refused, undelivered_ms, .. }: &Link| LinkDetails {
+        cluster,
+        refused,
+        undelivered_ms,
+    };
+    ctx.setup.state.read(|r| r.state.links().map(details).collect())
+}
+
+fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
+    let (line, down) = match &now.connection {
+        ConnectionState::Idle => (LinkConnection::Idle, ""),
+        ConnectionState::Connecting => (LinkConnection::Connecting, ""),
+        ConnectionState::Up => (LinkConnection::Up, ""),
+        ConnectionState::Down(why) => (LinkConnection::Down, why.as_str()),
+    };
+    let (trust, why) = match link.trust {
+        Trust::Seen => (LinkTrust::Seen, ""),
+        Trust::Trusted => (LinkTrust::Trusted, down),
+        Trust::Distrusted => (LinkTrust::Distrusted, ""),
+        Trust::Stopped(stop) => (LinkTrust::Stopped, stop_reason(stop)),
+    };
+    let why = match chat.restored_as(link).filter(|_| !why.is_empty()) {
+        Some(new) => format!(
+            "it was restored from a backup, as {}: trust it again with `rustchat link trust {}`",
+            new.cluster, link.alias
+        ),
+        None => why.to_owned(),
+    };
+    LinkView {
+        name: link.alias.clone(),
+        announced: link.name.clone(),
+        cluster: link.cluster,
+        key: Fingerprint::from(link.key).to_string(),
+        address: link.address.clone(),
+        heard_at_ms: link.heard_ms,
+        trust: trust.into(),
+        line: line.into(),
+        why,
+        round_trip_us: now.round_trip.map(|t| u64::try_from(t.as_micros()).unwrap_or(u64::MAX)),
+        imported: link.imported.position,
+        theirs: now.theirs,
+        exported: link.exported.position,
+        taken: now.taken.map(|(position, _)| position),
+        taken_ms: now
+            .taken
+            .map(|(_, at)| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX)),
+        turned_down: link.turned_down,
+        broken: now.broken,
+    }
+}
+
+const fn stop_reason(stop: Stop) -> &'static str {
+    match stop {
+        Stop::OtherHistory => "its message history has changed",
+        Stop::RolledBack => "it has fewer messages for this cluster than were already copied",
+    }
+}

@@ -1,0 +1,125 @@
+//! Gathers the history for a snapshot: the receiver's slots, from whichever servers hold them.
+
+use super::{GatherError, Holder, Merger, Pinned, View};
+use crate::context::ServerContext;
+use crate::shards::{self, CatchUp};
+use async_trait::async_trait;
+use rand::seq::IteratorRandom as _;
+use rustchat_chat::shards::Slots;
+use rustchat_raft::snapshot_source::{
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError,
+};
+use rustchat_store::record::Row;
+use rustchat_wire::peer::export::ExportPlace;
+use std::sync::Weak;
+
+/// Weak, because the context owns the node that owns this.
+pub(super) struct Snapshots(pub Weak<ServerContext>);
+
+struct GatheredHistory {
+    ctx: Weak<ServerContext>,
+    /// The receiver's Raft ID, and the slots that it keeps.
+    target: u64,
+    slots: Slots,
+    /// Becomes the merger at the start.
+    pinned: Option<Pinned>,
+    merger: Option<Merger<Pinned>>,
+}
+
+fn stopped() -> SourceError {
+    SourceError::NotNow("this server is stopping".into())
+}
+
+#[async_trait]
+impl SnapshotSource for Snapshots {
+    async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError> {
+        let ctx = self.0.upgrade().ok_or_else(stopped)?;
+        let is_voter = ctx.status().members.iter().any(|one| one.raft_id == target && one.voter);
+        // Before the first plan a learner would get all history, which may not fit on its disk.
+        if !is_voter && shards::is_first_plan_due(&ctx).await {
+            return Err(SourceError::NotNow("the history is about to be sharded".into()));
+        }
+        let view = View::open(Holder::of(&ctx)).await.ok_or_else(stopped)?;
+        let View { checkpoint, state, shards, mut history } = view;
+        history.except = Some(target);
+        let history = Box::new(GatheredHistory {
+            ctx: self.0.clone(),
+            target,
+            slots: shards.kept_by(target),
+            pinned: Some(history),
+            merger: None,
+        });
+        Ok(OutgoingSnapshot { checkpoint, state, history })
+    }
+}
+
+/// Transfers leadership to one of these servers.
+async fn yield_to(ctx: &ServerContext, node_ids: Vec<u32>) -> SourceError {
+    // Chosen at random, since a particular one may be unable to lead.
+    let chosen = node_ids.into_iter().choose(&mut rand::rng());
+    if let Some(node_id) = chosen {
+        tracing::info!(
+            seat = node_id,
+            "transferring leadership to the server whose log a member needs"
+        );
+        ctx.node.yield_to(node_id).await;
+    }
+    SourceError::NotNow("it catches up from the log of another server".into())
+}
+
+#[async_trait]
+impl HistoryPages for GatheredHistory {
+    async fn start(
+        &mut self,
+        receiver: ReceiverPosition,
+    ) -> Result<Option<ExportPlace>, SourceError> {
+        let (ctx, mut pinned) = self.ctx.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
+        let gaps = match shards::catch_up(&ctx, self.target, receiver.applied) {
+            CatchUp::Snapshot(gaps) => gaps,
+            CatchUp::FromLog(node_ids) => return Err(yield_to(&ctx, node_ids).await),
+            CatchUp::WaitFor(node_id) => {
+                return Err(SourceError::NotNow(format!(
+                    "server {node_id} may have the log or the history that it needs: start, \
+                     promote or remove that server, or let it rejoin"
+                )));
+            }
+        };
+        let mut after = receiver.verified_end();
+        if !gaps.lost.is_empty() {
+            if receiver.has_same_hash == Some(false) {
+                return Err(SourceError::NotNow(
+                    "its state has diverged, and no other server has its history: back it up, \
+                     then remove it"
+                        .into(),
+                ));
+            }
+            // The receiver has the only copy of the earlier messages, so it must keep its history.
+            after = (receiver.applied > 0).then_some(receiver.end());
+            if !shards::record_loss(&ctx, gaps.lost, self.target).await {
+                return Err(SourceError::NotNow(
+                    "no server has the messages that it missed; it catches up without them once \
+                     all servers are up and have this version"
+                        .into(),
+                ));
+            }
+        }
+        pinned.partial = gaps.partial;
+        let merger =
+            self.merger.insert(Merger::new(pinned, self.slots - (gaps.lost - gaps.partial)));
+        let missing = merger.start(after).await? - gaps.lost;
+        if missing.is_empty() { Ok(after) } else { Err(GatherError::NoHolder(missing).into()) }
+    }
+
+    async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {
+        Ok(self.merger.as_mut().ok_or_else(stopped)?.next().await?)
+    }
+}
+
+impl From<GatherError> for SourceError {
+    fn from(error: GatherError) -> Self {
+        match error {
+            GatherError::Store(error) => Self::Store(error),
+            GatherError::NoHolder(_) => Self::NotNow(error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! The state at one log index, with pins on all servers that keep its history readable.
+
+use super::holder::{Holder, LEASE, removed};
+use super::merger::Holders;
+use futures::future::join_all;
+use rustchat_chat::limits;
+use rustchat_chat::shards::{ShardMap, Slots};
+use rustchat_chat::state::State;
+use rustchat_raft::Topic;
+use rustchat_store::record::{Checkpoint, Row, Table};
+use rustchat_store::{HistoryPin, StoreError};
+use rustchat_wire::peer::export::{ExportPage, ExportPlace, ExportRange, ExportRequest};
+use rustchat_wire::stored;
+use std::cmp::Reverse;
+use std::time::Duration;
+use tokio::time::sleep;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+/// Deadline for a page. Its holder may first have to apply the log.
+const PAGE_TIME: Duration = Duration::from_secs(15);
+/// Deadline for a lease, short enough that a silent server does not let the other leases expire.
+const LEASE_TIME: Duration = Duration::from_secs(3);
+
+pub(crate) struct View {
+    pub checkpoint: Checkpoint,
+    pub state: Vec<Row>,
+    pub shards: ShardMap,
+    pub history: Pinned,
+}
+
+/// The history of a [`View`], on this server and the others.
+pub(crate) struct Pinned {
+    own: Holder,
+    lease: u64,
+    upto: u64,
+    removed: u64,
+    /// Raft ID of a server that is known to be behind.
+    pub(super) except: Option<u64>,
+    /// See [`ExportRange::partial`].
+    pub(super) partial: Slots,
+    _pin: HistoryPin,
+    _renewals: DropGuard,
+}
+
+impl View {
+    /// `None` if the node does not run.
+    pub async fn open(own: Holder) -> Option<Self> {
+        let lease = rand::random();
+        let ended = CancellationToken::new();
+        let request = ExportRequest { lease, ..ExportRequest::default() };
+        let _pin = own.store.upkeep().pin().await;
+        let _renewals = ended.clone().drop_guard();
+        tokio::spawn(renew(own.clone(), request, ended));
+        // The state must have every cut that a server has carried out before it was pinned.
+        if let Some(applied) = ask_all(&own, request).await {
+            own.node.wait_applied(applied, limits::READ_TIME).await;
+        }
+        let (checkpoint, state) = own.node.state().await?;
+        let upto = checkpoint.applied?.index;
+        let mut part = State::default();
+        for row in &state {
+            if matches!(row.table, Table::Conversations | Table::Rooms | Table::Shards) {
+                part.load(stored::write_of(row).ok()?);
+            }
+        }
+        let removed = removed(&part);
+        let shards = part.shards().clone();
+        let history = Pinned {
+            own,
+            lease,
+            upto,
+            removed,
+            except: None,
+            partial: Slots::NONE,
+            _pin,
+            _renewals,
+        };
+        Some(Self { checkpoint, state, shards, history })
+    }
+}
+
+/// Renews the leases independently of the pages, because a backup's reader may be slow.
+async fn renew(own: Holder, request: ExportRequest, ended: CancellationToken) {
+    let keep = async {
+        while ended.run_until_cancelled(sleep(LEASE / 4)).await.is_some() {
+            ask_all(&own, request).await;
+        }
+        ask_all(&own, ExportRequest { release: true, ..request }).await;
+    };
+    tokio::select! {
+        () = keep => {}
+        _ = own.node.stopping() => {}
+    }
+}
+
+/// If the history is sharded, sends the request to all other servers. Returns their highest applied
+/// index.
+async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
+    if !own.state.read(|r| r.state.shards().is_sharded()) {
+        return None;
+    }
+    let asked =
+        own.node.request_peers().into_iter().map(|(id, _)| ask(own, id, request, LEASE_TIME));
+    join_all(asked).await.into_iter().flatten().map(|page| page.applied).max()
+}
+
+async fn ask(
+    own: &Holder,
+    node_id: u32,
+    request: ExportRequest,
+    deadline: Duration,
+) -> Option<ExportPage> {
+    let answer = own.node.ask(node_id, Topic::Export, request.encode(), deadline).await;
+    ExportPage::decode(answer.ok()?).ok()
+}
+
+impl Pinned {
+    const fn range(&self, slots: Slots, after: Option<ExportPlace>) -> ExportRange {
+        ExportRange { slots, after, upto: self.upto, removed: self.removed, partial: self.partial }
+    }
+}
+
+impl Holders for Pinned {
+    fn others(&self, slots: Slots) -> Vec<u32> {
+        let shards = self.own.state.read(|r| r.state.shards().clone());
+        let mut others = self.own.node.request_peers();
+        others.retain(|(_, id)| Some(*id) != self.except && shards.server(*id).is_some());
+        others.sort_by_key(|(_, id)| Reverse((shards.held_by(*id) & slots).len()));
+        others.into_iter().map(|(node_id, _)| node_id).collect()
+    }
+
+    async fn own_page(
+        &self,
+        slots: Slots,
+        after: Option<ExportPlace>,
+        with_common: bool,
+    ) -> Result<ExportPage, StoreError> {
+        self.own.page(self.range(slots, after), with_common).await
+    }
+
+    async fn page_of(
+        &self,
+        node_id: u32,
+        slots: Slots,
+        after: Option<ExportPlace>,
+    ) -> Option<ExportPage> {
+        let range = Some(self.range(slots, after));
+        let request = ExportRequest { lease: self.lease, release: false, range };
+        ask(&self.own, node_id, request, PAGE_TIME).await
+    }
+}

@@ -1,0 +1,186 @@
+//! Chooses which server is asked for history, and skips those that are down or slow.
+
+use crate::context::lock;
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use rustchat_chat::shards::{ShardMap, Slot};
+use rustchat_raft::Topic;
+use rustchat_raft::node::Node;
+use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// A read is hedged to the next server after this multiple of the usual latency, within these
+/// bounds. A fixed delay would multiply the reads of a cluster that is merely busy.
+const HEDGE_FACTOR: u32 = 3;
+const HEDGE_MIN: Duration = Duration::from_millis(3);
+const HEDGE_MAX: Duration = Duration::from_millis(200);
+/// The usual latency is an average over about this many pages.
+const SMOOTHING: u32 = 8;
+/// A server that lost to a hedged read is asked last for this long. If it is frozen, its connection
+/// has ended by then (`limits::PEER_SILENCE`).
+const AVOID_TIME: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Urgency {
+    /// A client is waiting for the page.
+    Page,
+    Search,
+    Copy,
+}
+
+impl Urgency {
+    const fn topic(self) -> Topic {
+        match self {
+            Self::Page => Topic::Read,
+            Self::Search | Self::Copy => Topic::Bulk,
+        }
+    }
+
+    /// Generous for low-priority work, which may take long on a busy server. A dead server is
+    /// detected by its connection.
+    const fn deadline(self) -> Duration {
+        Duration::from_secs(match self {
+            Self::Page => 4,
+            Self::Search | Self::Copy => 30,
+        })
+    }
+}
+
+pub(super) struct Holders {
+    pub(super) node: Node,
+    timings: Mutex<Timings>,
+}
+
+#[derive(Default)]
+struct Timings {
+    usual_page: Duration,
+    /// By node ID.
+    avoided_until: BTreeMap<u32, Instant>,
+}
+
+impl Timings {
+    fn hedge_delay(&self, urgency: Urgency) -> Duration {
+        match urgency {
+            Urgency::Page => (self.usual_page * HEDGE_FACTOR).clamp(HEDGE_MIN, HEDGE_MAX),
+            Urgency::Search => HEDGE_MAX,
+            Urgency::Copy => AVOID_TIME,
+        }
+    }
+
+    /// Orders the connected servers that keep a slot. Those that copy it come last: they may have
+    /// the messages already, or hold it by now.
+    fn order(&self, map: &ShardMap, slot: Slot, mut up: Vec<(u32, u64)>, now: Instant) -> Vec<u32> {
+        up.retain(|(_, raft_id)| map.kept_by(*raft_id).contains(slot));
+        // Spreads the slots over their holders. A slot always starts at the same holder, whose
+        // cache is warm.
+        let first = usize::from(slot) % up.len().max(1);
+        up.rotate_left(first);
+        up.sort_by_key(|(node_id, raft_id)| {
+            let avoided = self.avoided_until.get(node_id).copied().filter(|until| now < *until);
+            (!map.held_by(*raft_id).contains(slot), avoided)
+        });
+        up.into_iter().map(|(node_id, _)| node_id).collect()
+    }
+}
+
+impl Holders {
+    pub(super) fn new(node: Node) -> Self {
+        Self { node, timings: Mutex::default() }
+    }
+
+    /// Node IDs of the servers to ask for a slot, the best first.
+    pub(super) fn candidates(&self, map: &ShardMap, slot: Slot) -> Vec<u32> {
+        let up = self.node.request_peers();
+        lock(&self.timings).order(map, slot, up, Instant::now())
+    }
+
+    /// The first answer for which `accept` returns a value. The next server is asked when one fails
+    /// or is late; a late answer still counts.
+    pub(super) async fn ask_in_turn<T>(
+        &self,
+        servers: Vec<u32>,
+        request: &HistoryRequest,
+        urgency: Urgency,
+        accept: &(dyn Fn(HistoryAnswer) -> Option<T> + Sync),
+    ) -> Option<T> {
+        let delay = lock(&self.timings).hedge_delay(urgency);
+        let payload = request.encode();
+        let mut calls = FuturesUnordered::new();
+        let mut asked = 0;
+        loop {
+            if let Some(node_id) = servers.get(asked) {
+                let call = self.ask(*node_id, urgency, payload.clone());
+                let begin = Instant::now();
+                calls.push(call.map(move |answer| (asked, begin.elapsed(), answer)));
+                asked += 1;
+            }
+            let (turn, took, answer) = tokio::select! {
+                biased;
+                done = calls.next() => done?,
+                () = tokio::time::sleep(delay), if asked < servers.len() => continue,
+            };
+            if let Some(accepted) = answer.and_then(accept) {
+                self.note_answer(servers.get(..turn).unwrap_or_default(), urgency, took);
+                return Some(accepted);
+            }
+        }
+    }
+
+    fn note_answer(&self, overtaken: &[u32], urgency: Urgency, took: Duration) {
+        let mut timings = lock(&self.timings);
+        let until = Instant::now() + AVOID_TIME;
+        timings.avoided_until.extend(overtaken.iter().map(|node_id| (*node_id, until)));
+        if urgency == Urgency::Page {
+            let earlier = timings.usual_page * (SMOOTHING - 1);
+            timings.usual_page = (earlier + took.min(HEDGE_MAX)) / SMOOTHING;
+        }
+    }
+
+    /// The answers of all connected servers, which are asked when this is first polled.
+    pub(super) fn ask_all(
+        &self,
+        request: &HistoryRequest,
+    ) -> FuturesUnordered<BoxFuture<'_, Option<HistoryAnswer>>> {
+        let payload = request.encode();
+        let up = self.node.request_peers().into_iter();
+        up.map(|(node_id, _)| self.ask(node_id, Urgency::Page, payload.clone()).boxed()).collect()
+    }
+
+    async fn ask(&self, node_id: u32, urgency: Urgency, payload: Bytes) -> Option<HistoryAnswer> {
+        let answer = self.node.ask(node_id, urgency.topic(), payload, urgency.deadline()).await;
+        match answer.map(HistoryAnswer::decode) {
+            Ok(Ok(answer)) => return Some(answer),
+            Ok(Err(error)) => tracing::warn!(%error, "cannot read history from server {node_id}"),
+            Err(error) => tracing::debug!(%error, "no history from server {node_id}"),
+        }
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::shards::{Holder, Slots};
+
+    #[test]
+    fn holders_take_turns_and_a_slow_one_is_asked_last_for_a_while() {
+        let server =
+            |raft_id, held| Holder { raft_id, held, wanted: Slots::ALL, ..Holder::default() };
+        let mut servers = vec![server(1, Slots::NONE)];
+        servers.extend((2..=5).map(|raft_id| server(raft_id, Slots::ALL)));
+        let map = ShardMap { servers, ..ShardMap::default() };
+        // 1 copies, 4 has a new data directory, and 5 is down.
+        let up = || vec![(1, 1), (2, 2), (3, 3), (4, 1004)];
+        let mut timings = Timings::default();
+        let now = Instant::now();
+        assert_eq!(timings.order(&map, 0, up(), now), [2, 3, 1]);
+        assert_eq!(timings.order(&map, 2, up(), now), [3, 2, 1]);
+        timings.avoided_until.insert(2, now + AVOID_TIME);
+        assert_eq!(timings.order(&map, 0, up(), now), [3, 2, 1]);
+        assert_eq!(timings.order(&map, 0, up(), now + AVOID_TIME), [2, 3, 1]);
+    }
+}

@@ -1,0 +1,88 @@
+//! Finds messages by their IDs.
+
+use super::{History, HistoryError, Values};
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::message::{Body, Run};
+use rustchat_chat::write::SentIndex;
+use rustchat_store::Store;
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+
+/// Rows that were read are forgotten once they have more bytes.
+const KEPT_BYTES: usize = 1 << 20;
+
+pub(crate) struct Located {
+    pub conversation: ConversationId,
+    pub seq: u64,
+    pub body: Body,
+}
+
+/// Keeps the rows that it has read: many changes in a row often concern messages of one entry.
+#[derive(Default)]
+pub(crate) struct Locator {
+    /// By the ID of their first message.
+    runs: BTreeMap<MessageId, Run>,
+    bytes: usize,
+}
+
+impl Locator {
+    /// Adds messages that need not be read again.
+    pub(super) fn add(&mut self, runs: impl IntoIterator<Item = Run>) {
+        self.runs.extend(runs.into_iter().map(|run| (run.id(0), run)));
+    }
+
+    /// Finds a message in this server's store, which may hold only a part of the history.
+    pub(super) async fn find_here(
+        &mut self,
+        store: &dyn Store,
+        id: MessageId,
+    ) -> Result<Option<Located>, HistoryError> {
+        if self.get(id).is_none()
+            && let Some(sent) = store.sent_index(id.device, id.group, id.number).await?
+        {
+            let seq = seq_in(sent, id);
+            self.add_values(store.history(sent.conversation, seq, seq, 1).await?)?;
+        }
+        Ok(self.get(id))
+    }
+
+    /// Finds a message in the whole history.
+    pub async fn find(
+        &mut self,
+        history: &History,
+        id: MessageId,
+    ) -> Result<Option<Located>, HistoryError> {
+        if self.get(id).is_none()
+            && let Some(sent) = history.sent_index(id.device, id.group, id.number).await?
+        {
+            let seq = seq_in(sent, id);
+            self.add_values(history.page(sent.conversation, seq, seq, 1).await?)?;
+        }
+        Ok(self.get(id))
+    }
+
+    fn add_values(&mut self, values: Values) -> Result<(), HistoryError> {
+        if self.bytes > KEPT_BYTES {
+            *self = Self::default();
+        }
+        for (_, value) in values {
+            self.bytes += value.len();
+            self.add(stored::decode_runs(value)?.0);
+        }
+        Ok(())
+    }
+
+    fn get(&self, id: MessageId) -> Option<Located> {
+        let (first, run) = self.runs.range(..=id).next_back()?;
+        let offset = id.number.checked_sub(first.number)?;
+        let body = run.bodies.get(usize::try_from(offset).ok()?)?;
+        let conversation = run.conversation;
+        let seq = run.first_seq + offset;
+        (run.id(offset) == id).then(|| Located { conversation, seq, body: body.clone() })
+    }
+}
+
+/// The seq of a message that is among those of `sent`.
+pub(super) const fn seq_in(sent: SentIndex, id: MessageId) -> u64 {
+    sent.first_seq + id.number.saturating_sub(sent.first_number)
+}

@@ -1,0 +1,353 @@
+//! Reads the whole history: this server's slots from the local store, the others from their
+//! holders. Edits need no such reader, because every server stores all of them.
+
+mod exports;
+mod holders;
+mod later_changes;
+mod locator;
+mod pages;
+mod recent_sends;
+mod serving;
+mod visible;
+
+pub(crate) use locator::Locator;
+pub(crate) use pages::is_lost;
+pub(crate) use recent_sends::RecentSends;
+pub(crate) use serving::serve;
+pub(crate) use visible::push_subjects;
+
+use super::context::ServerContext;
+use super::replica::StateReader;
+use bytes::Bytes;
+use futures::StreamExt;
+use holders::{Holders, Urgency};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId};
+use rustchat_chat::message::Run;
+use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
+use rustchat_chat::write::SentIndex;
+use rustchat_raft::node::Node;
+use rustchat_store::{Matches, Store, StoreError};
+use rustchat_wire::history_filter::Probe;
+use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest, Read, Span};
+use rustchat_wire::{WireError, client, stored};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a read waits until this server has applied what another one has.
+const CATCH_UP: Duration = Duration::from_secs(2);
+
+/// An encoded `Runs` with its first seq.
+type Value = (u64, Bytes);
+type Values = Vec<Value>;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HistoryError {
+    /// This server's own store has failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// Try again later.
+    #[error("no server that holds this part of the history answers: see `rustchat status`")]
+    NoHolder,
+}
+
+impl From<WireError> for HistoryError {
+    fn from(error: WireError) -> Self {
+        Self::Store(StoreError::Corrupt(format!("a value of history is {error}")))
+    }
+}
+
+/// The reader; cheap to clone.
+#[derive(Clone)]
+pub struct History {
+    store: Arc<dyn Store>,
+    state: StateReader,
+    /// `None` without a cluster.
+    holders: Option<Arc<Holders>>,
+}
+
+/// This server's part of the history. If it is the same before and after a read, no row of `held`
+/// was dropped meanwhile: a released slot comes back only with a new plan.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Holding {
+    plan: u64,
+    held: Slots,
+    incomplete: Slots,
+}
+
+impl Holding {
+    fn has_all(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
+        let missing = !self.held | self.incomplete;
+        missing.is_empty() || !missing.touches(conversation, seqs)
+    }
+}
+
+impl History {
+    #[must_use]
+    pub fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
+        Self { store, state, holders: Some(Arc::new(Holders::new(node))) }
+    }
+
+    /// A reader of a store that has the whole history.
+    #[cfg(test)]
+    pub(crate) fn local(store: Arc<dyn Store>) -> Self {
+        Self { store, state: StateReader::default(), holders: None }
+    }
+
+    #[must_use]
+    pub(crate) fn own_store(&self) -> &dyn Store {
+        &*self.store
+    }
+
+    #[must_use]
+    pub fn is_sharded(&self) -> bool {
+        self.state.read(|r| r.state.shards().is_sharded())
+    }
+
+    /// Like [`Store::history`], but the page may end earlier: continue after its last seq. It has
+    /// no gaps above the retention bound that this server's state has on return. Stand-ins replace
+    /// messages of which all copies were lost; see [`is_lost`]. Not for readers: see
+    /// [`History::visible_page`].
+    pub async fn page(
+        &self,
+        conversation: ConversationId,
+        from: u64,
+        to: u64,
+        max_bytes: usize,
+    ) -> Result<Values, HistoryError> {
+        let holding = self.holding();
+        if holding.has_all(conversation, (from, to)) {
+            let values = self.store.history(conversation, from, to, max_bytes).await?;
+            if self.holding() == holding {
+                return Ok(values);
+            }
+        }
+        // Boxed, because it would enlarge every query of every session.
+        Box::pin(self.sharded_page(Span { conversation, from, to, max_bytes })).await
+    }
+
+    /// The message at a seq, as a run of its own.
+    pub async fn message(
+        &self,
+        conversation: ConversationId,
+        seq: u64,
+    ) -> Result<Option<Run>, HistoryError> {
+        let page = self.page(conversation, seq, seq, 1).await?;
+        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
+        let (runs, _) = stored::decode_runs(value)?;
+        Ok(runs.into_iter().find_map(|run| client::cut(run, seq, seq)))
+    }
+
+    /// The newest part of `from..=to` that one server can search.
+    #[must_use]
+    pub(crate) fn searchable(&self, id: ConversationId, (from, to): (u64, u64)) -> (u64, u64) {
+        let is_here = self.holding().has_all(id, (from, to));
+        (if is_here { from } else { from.max(range_of(to).0) }, to)
+    }
+
+    /// Like [`Store::find`], within [`History::searchable`]. May block the calling thread.
+    pub async fn find(
+        &self,
+        conversation: ConversationId,
+        (from, to): (u64, u64),
+        probe: &Probe,
+        max_bytes: usize,
+    ) -> Result<Matches, HistoryError> {
+        let holding = self.holding();
+        if holding.has_all(conversation, (from, to)) {
+            let found = self.store.find(conversation, (from, to), probe, max_bytes).await?;
+            if self.holding() == holding {
+                return Ok(found);
+            }
+        }
+        let slot = slot_of(conversation, to);
+        let span = Span { conversation, from: from.max(range_of(to).0), to, max_bytes };
+        let request = self.request(Read::Find(span, probe.clone()));
+        let of_holder = |answer: HistoryAnswer| answer.held.contains(slot).then_some(answer);
+        let answer = self.read_slot(slot, &request, Urgency::Search, &of_holder).await?;
+        // The time of a lost message is unknown.
+        let has_time = !holding.incomplete.contains(slot);
+        let at_ms = if has_time { answer.searched_at_ms } else { u64::MAX };
+        Ok(Matches { runs: answer.matches, from: answer.searched_from, at_ms })
+    }
+
+    /// Like [`Store::sent_index`]. The slot cannot be derived from the number, so all servers are
+    /// asked, and `None` needs answers for all slots.
+    pub(crate) async fn sent_index(
+        &self,
+        device: DeviceId,
+        group: Group,
+        number: u64,
+    ) -> Result<Option<SentIndex>, HistoryError> {
+        self.sent_in(Slots::ALL, (device, group, number)).await
+    }
+
+    /// The seq of a message, if it is in this conversation and not before the seq `from`. Needs only
+    /// the holders of that part.
+    pub(crate) async fn seq_of(
+        &self,
+        conversation: ConversationId,
+        from: u64,
+        id: MessageId,
+    ) -> Result<Option<u64>, HistoryError> {
+        let last = self.state.read(|r| r.state.last_seq(conversation).unwrap_or(0));
+        let slots = ranges((from, last)).map(|(seq, _)| slot_of(conversation, seq)).collect();
+        let sent = self.sent_in(slots, (id.device, id.group, id.number)).await?;
+        let sent = sent.filter(|sent| sent.conversation == conversation);
+        Ok(sent.map(|sent| locator::seq_in(sent, id)).filter(|seq| *seq >= from))
+    }
+
+    /// `None` if the message is in none of these slots.
+    async fn sent_in(
+        &self,
+        slots: Slots,
+        (device, group, number): (DeviceId, Group, u64),
+    ) -> Result<Option<SentIndex>, HistoryError> {
+        let holding = self.holding();
+        if (slots - (holding.held - holding.incomplete)).is_empty() {
+            let found = self.store.sent_index(device, group, number).await?;
+            if self.holding() == holding {
+                return Ok(found);
+            }
+        }
+        if let Some(found) = self.state.recent_sends().find(device, group, number) {
+            return Ok(Some(found));
+        }
+        Box::pin(self.sent_anywhere(slots, self.request(Read::Sent(device, group, number)))).await
+    }
+
+    async fn sent_anywhere(
+        &self,
+        slots: Slots,
+        request: HistoryRequest,
+    ) -> Result<Option<SentIndex>, HistoryError> {
+        let HistoryAnswer { mut sent, held: mut covered, .. } = self.read_here(&request).await?;
+        let mut answers = self.holders()?.ask_all(&request);
+        while sent.is_none() && !(slots - covered).is_empty() {
+            if let Some(answer) = answers.next().await.ok_or(HistoryError::NoHolder)? {
+                covered |= answer.held;
+                sent = answer.sent;
+            }
+        }
+        Ok(sent)
+    }
+
+    fn holders(&self) -> Result<&Holders, HistoryError> {
+        self.holders.as_deref().ok_or(HistoryError::NoHolder)
+    }
+
+    fn holding(&self) -> Holding {
+        let raft_id = self.holders.as_ref().map_or(0, |holders| holders.node.raft_id());
+        let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
+        self.state.read(|r| {
+            let map = r.state.shards();
+            // A snapshot reaches the store before the state, and may lack slots that were released.
+            let is_outdated = map.is_sharded() && stored > r.applied;
+            let held = if is_outdated { Slots::NONE } else { map.held_by(raft_id) };
+            Holding { plan: map.version, held, incomplete: map.incomplete }
+        })
+    }
+
+    /// A request whose answer has all messages and deletions that this server knows of.
+    fn request(&self, read: Read) -> HistoryRequest {
+        HistoryRequest { applied: self.state.read(|r| r.applied), read }
+    }
+
+    /// Waits until the local store has this log entry.
+    async fn catch_up(&self, index: u64) -> Result<(), HistoryError> {
+        let is_applied = self.holders()?.node.wait_applied(index, CATCH_UP).await;
+        is_applied.then_some(()).ok_or(HistoryError::NoHolder)
+    }
+
+    /// Answers a request from the local store, whichever slots it holds.
+    async fn read_here(&self, request: &HistoryRequest) -> Result<HistoryAnswer, HistoryError> {
+        self.catch_up(request.applied).await?;
+        loop {
+            let holding = self.holding();
+            let mut answer = serving::read_store(&*self.store, &request.read).await?;
+            if self.holding() != holding {
+                continue;
+            }
+            if let Read::Page(span) = &request.read {
+                (answer.applied, answer.removed_upto) =
+                    self.state.read(|r| (r.applied, r.state.removed_upto(span.conversation)));
+            }
+            return Ok(HistoryAnswer { held: holding.held, ..answer });
+        }
+    }
+
+    /// The first answer for which `accept` returns a value: from this server if it holds the slot,
+    /// otherwise from another holder.
+    async fn read_slot<T>(
+        &self,
+        slot: Slot,
+        request: &HistoryRequest,
+        urgency: Urgency,
+        accept: &(dyn Fn(HistoryAnswer) -> Option<T> + Sync),
+    ) -> Result<T, HistoryError> {
+        if self.holding().held.contains(slot)
+            && let Some(own) = accept(self.read_here(request).await?)
+        {
+            return Ok(own);
+        }
+        self.read_elsewhere(slot, request, urgency, accept).await
+    }
+
+    async fn read_elsewhere<T>(
+        &self,
+        slot: Slot,
+        request: &HistoryRequest,
+        urgency: Urgency,
+        accept: &(dyn Fn(HistoryAnswer) -> Option<T> + Sync),
+    ) -> Result<T, HistoryError> {
+        let holders = self.holders()?;
+        let servers = holders.candidates(&self.state.read(|r| r.state.shards().clone()), slot);
+        holders.ask_in_turn(servers, request, urgency, accept).await.ok_or(HistoryError::NoHolder)
+    }
+}
+
+/// Reads stored values within one range from another server that holds its slot. Messages that were
+/// cut off or lost are missing, so the result may be empty. A holder whose values fail `is_whole`
+/// is skipped.
+pub(crate) async fn copy_page(
+    ctx: &ServerContext,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+    max_bytes: usize,
+    is_whole: &(dyn Fn(&[Value]) -> bool + Sync),
+) -> Result<Values, HistoryError> {
+    if from > to {
+        return Ok(Vec::new());
+    }
+    let slot = slot_of(conversation, from);
+    let to = to.min(range_of(from).1);
+    let request = ctx.history.request(Read::Page(Span { conversation, from, to, max_bytes }));
+    let of_holder = |answer: HistoryAnswer| {
+        (answer.held.contains(slot) && is_whole(&answer.values)).then_some(answer.values)
+    };
+    ctx.history.read_elsewhere(slot, &request, Urgency::Copy, &of_holder).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::shards::{Holder, ShardMap};
+    use rustchat_chat::state::State;
+    use rustchat_chat::write::Write;
+    use rustchat_store::memory::Memory;
+    use rustchat_store::record::{Checkpoint, LogId};
+
+    #[tokio::test]
+    async fn a_state_that_is_older_than_the_store_does_not_vouch_for_its_slots() {
+        let store = Arc::new(Memory::new(1));
+        let applied = Some(LogId { term: 1, index: 9 });
+        store.install(Checkpoint { applied, ..Checkpoint::default() }, Vec::new()).await.unwrap();
+        let servers = vec![Holder { held: Slots::ALL, ..Holder::default() }];
+        let mut state = State::default();
+        state.load(Write::Shards(ShardMap { version: 1, servers, ..ShardMap::default() }));
+        for (applied, is_held) in [(8, false), (9, true)] {
+            let state = StateReader::fixed(state.clone(), applied);
+            let history = History { state, ..History::local(store.clone()) };
+            assert_eq!(history.holding().has_all(ConversationId(1), (1, 5)), is_held);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! The HTTP listener for webhooks. A connection carries one request. Until it has shown a valid URL
+//! it is limited like a client that has not logged in, and nothing of its body is kept.
+
+mod post;
+mod rejection;
+mod request;
+
+use super::audit::Entry;
+use super::context::ServerContext;
+use super::listener::ClientListener;
+use super::login_limits::{LoginPermit, PendingLogins};
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+use rejection::Rejection;
+use rustchat_chat::limits;
+use std::convert::Infallible;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::time::sleep;
+use tokio_util::task::TaskTracker;
+
+/// Connections exempt from the per-address limit: in an outage, one sender opens hundreds at once.
+const SPARE_CONNECTIONS: usize = 256;
+/// Requests with a valid URL. Further ones get 503.
+const REQUESTS: usize = 512;
+/// Memory for the bodies of all requests.
+const BODIES_BYTES: usize = 32 * 1024 * 1024;
+/// Posts on their way into the log. The total of all servers must stay below the number of posts
+/// that a hook remembers.
+const POSTS: usize = 32;
+/// The read buffer of a connection, and so the longest header.
+const HEADER_BYTES: usize = 16 * 1024;
+/// Time for the body and the answer of a request with a valid URL.
+const REQUEST_TIME: Duration = Duration::from_secs(60);
+
+/// What the requests of one server share.
+struct Hooks {
+    ctx: Arc<ServerContext>,
+    listener: ClientListener,
+    requests: Semaphore,
+    /// One permit for each byte.
+    bodies: Semaphore,
+    /// One permit, since a parsed body needs several times the memory of its text.
+    parser: Arc<Semaphore>,
+    posts: Semaphore,
+}
+
+/// The slot of a connection that has not shown a valid URL.
+enum Slot {
+    Fair(LoginPermit),
+    Spare { _permit: OwnedSemaphorePermit },
+}
+
+impl Slot {
+    /// Resolves when the connection must be closed.
+    async fn lost(self) {
+        match &self {
+            Self::Fair(permit) => {
+                permit.evicted().await;
+            }
+            Self::Spare { .. } => sleep(limits::LOGIN_STEP_TIME).await,
+        }
+    }
+}
+
+/// Serves webhooks until the server stops.
+pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, tasks: TaskTracker) {
+    // Separate from the clients' slots, so that a flood here cannot block logins.
+    let fair = PendingLogins::default();
+    let spare = Arc::new(Semaphore::new(SPARE_CONNECTIONS));
+    let stop = ctx.stop.clone();
+    let hooks = Arc::new(Hooks {
+        ctx,
+        listener,
+        requests: Semaphore::new(REQUESTS),
+        bodies: Semaphore::new(BODIES_BYTES),
+        parser: Arc::new(Semaphore::new(1)),
+        posts: Semaphore::new(POSTS),
+    });
+    rejection::register_metrics();
+    while let Some((stream, peer)) = stop.run_until_cancelled(hooks.listener.accept()).await {
+        // Try a spare slot first, because taking a fair one may evict another connection.
+        let slot = Arc::clone(&spare).try_acquire_owned().map(|_permit| Slot::Spare { _permit });
+        let Some(slot) = slot.ok().or_else(|| fair.acquire(peer.ip()).map(Slot::Fair)) else {
+            continue;
+        };
+        let hooks = Arc::clone(&hooks);
+        tasks.spawn(async move {
+            if let Err(error) = Box::pin(serve(&hooks, stream, slot)).await {
+                tracing::debug!(%peer, %error, "a webhook's connection ended");
+            }
+        });
+    }
+}
+
+async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
+    let admitted = &Notify::new();
+    let from = stream.peer_addr()?.ip();
+    let exchange = async {
+        let stream = TokioIo::new(hooks.listener.handshake(stream).await?);
+        let service = service_fn(move |request| async move {
+            let result = request::handle(hooks, request, admitted).await;
+            if let Err(why @ (Rejection::Unknown | Rejection::Refused(_))) = result {
+                hooks.ctx.audit.record(Entry::refused("", from, "hook", why));
+            }
+            Ok::<_, Infallible>(rejection::answer(result))
+        });
+        let mut http = hyper::server::conn::http1::Builder::new();
+        // A sender that does not wait for the answer has still sent its alert.
+        http.keep_alive(false).half_close(true).max_buf_size(HEADER_BYTES);
+        http.serve_connection(stream, service).await.map_err(io::Error::other)
+    };
+    let deadline = async {
+        tokio::select! {
+            () = slot.lost() => return,
+            () = admitted.notified() => {}
+        }
+        sleep(REQUEST_TIME).await;
+    };
+    tokio::select! {
+        done = exchange => done,
+        () = deadline => Err(io::ErrorKind::TimedOut.into()),
+        () = hooks.ctx.stop.cancelled() => Ok(()),
+    }
+}

@@ -1,0 +1,107 @@
+//! Submits a webhook's post to the log, and waits until this server has applied it.
+
+use super::Hooks;
+use super::rejection::Rejection;
+use crate::context::ServerContext;
+use rustchat_chat::command::{AccountCommand, Command, HookPost};
+use rustchat_chat::message::Body;
+use rustchat_gateways::hooks::duplicates::{Identity, identify};
+use rustchat_gateways::hooks::secret::Credential;
+use rustchat_gateways::hooks::{Key, Post};
+use rustchat_store::disk::DiskRoom;
+use rustchat_wire::log;
+use std::time::{Duration, Instant};
+use tokio::time::{sleep_until, timeout};
+
+/// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
+/// long.
+const EVENT_WINDOW: Duration = Duration::from_secs(300);
+/// Deduplication window for other requests. A job that runs every minute is posted every time.
+const CONTENT_WINDOW: Duration = Duration::from_secs(50);
+/// Outlasts an election, and is shorter than the timeouts of senders.
+const COMMIT_TIME: Duration = Duration::from_secs(5);
+/// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
+const READ_TIME: Duration = Duration::from_secs(3);
+/// A post that is not applied after this time is submitted again.
+const RESUBMIT: Duration = Duration::from_millis(500);
+/// A post that was not even queued is submitted again after this time.
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Checks whether a hook may post. A refusal is final for the sender and this replica may be
+/// behind, so it is checked again after a quorum read.
+pub(super) async fn authorize(ctx: &ServerContext, hook: Credential) -> Result<(), Rejection> {
+    let check = || ctx.setup.state.read(|r| r.state.hook_room(hook.device, hook.token_hash));
+    if check().is_err() {
+        let read = timeout(READ_TIME, ctx.node.read_barrier()).await;
+        read.ok().and_then(Result::ok).ok_or(Rejection::NoMajority)?;
+        check()?;
+    }
+    Ok(())
+}
+
+/// Succeeds once a majority has the post, or an earlier copy of it.
+pub(super) async fn publish(
+    hooks: &Hooks,
+    hook: Credential,
+    post: Post,
+    window: Option<Duration>,
+) -> Result<(), Rejection> {
+    let window = window.unwrap_or(match post.key {
+        Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
+        Key::Content(_) => CONTENT_WINDOW,
+    });
+    let committed = async {
+        match command(&hooks.ctx, hook, post, window).await? {
+            Some(command) => commit(hooks, &command).await,
+            None => Ok(()),
+        }
+    };
+    timeout(COMMIT_TIME, committed).await.map_err(|_| Rejection::NoMajority)?
+}
+
+/// `None` for a copy. Submitting it would evict another one from the hook's recent posts.
+async fn command(
+    ctx: &ServerContext,
+    Credential { device, token_hash }: Credential,
+    post: Post,
+    window: Duration,
+) -> Result<Option<HookPost>, Rejection> {
+    let id = rand::random();
+    let identity = if window.is_zero() {
+        Some(Identity::unique(post.key, id))
+    } else {
+        // Another server may have acknowledged a post that this one has not applied yet.
+        ctx.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
+        let now_ms = ctx.node.now_ms();
+        ctx.setup.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms))
+    };
+    let Some(Identity { subject, key }) = identity else { return Ok(None) };
+    let bodies = post.texts.into_iter().map(Body::text).collect();
+    let window_ms = window.as_secs() * 1000;
+    Ok(Some(HookPost { device, token_hash, id, subject, key, window_ms, bodies }))
+}
+
+async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
+    let ctx = &hooks.ctx;
+    let _turn = hooks.posts.acquire().await;
+    if ctx.node.room() != DiskRoom::Enough {
+        return Err(Rejection::DiskFull);
+    }
+    let item = log::encode_command(&Command::Account(AccountCommand::HookPost(post.clone())));
+    let mut submit_at = Instant::now();
+    loop {
+        let (outcome, applied) = ctx.setup.state.read(|r| (r.state.hook_outcome(post), r.applied));
+        if let Some(outcome) = outcome {
+            return Ok(outcome?);
+        }
+        let now = Instant::now();
+        if now >= submit_at {
+            let queued = ctx.node.submit(item.clone(), post.bodies.len());
+            submit_at = now + if queued.is_ok() { RESUBMIT } else { RETRY_INTERVAL };
+        }
+        if !ctx.node.wait_applied(applied + 1, submit_at - now).await {
+            // A node that has stopped does not wait.
+            sleep_until(submit_at.into()).await;
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! Hashes one server's data for `verify`. The state is hashed while apply is paused at a marked log
+//! entry, so all servers hash the same state, whatever the load. The history is read afterwards.
+
+use super::{Check, set_diverged};
+use crate::context::{ServerContext, lock};
+use crate::gather::Holder;
+use crate::replica::StateReader;
+use bytes::Bytes;
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::limits;
+use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
+use rustchat_chat::state::State;
+use rustchat_store::record::{Row, Table};
+use rustchat_store::shards::filter_page;
+use rustchat_store::{Removals, Store, StoreError, keeps_deleted_text};
+use rustchat_wire::{log, stored};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::LazyLock;
+use std::time::Duration;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+/// The name of the part that is the rolling hash of all writes.
+pub(super) const WRITES: &str = "applied writes";
+/// The name of the part that is a range of the history; if that is sharded, of its common rows.
+const HISTORY: &str = "messages";
+/// Marked entries whose digests are kept, for verifications that run at the same time.
+const KEPT: usize = 16;
+/// Time for a server to reach the marked entry.
+const CATCH_UP: Duration = Duration::from_secs(20);
+/// Attempts to submit the marker, and polls for it after each attempt.
+const SUBMISSIONS: usize = 5;
+const POLLS: usize = 150;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A command that changes nothing in any version, and that nothing else submits.
+static MARKER: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&Command::Marks(Vec::new())));
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum DigestRequest {
+    /// The state at this marked entry.
+    State { index: u64 },
+    /// The messages of these log entries, both included, after a quorum read.
+    History { from: u64, to: u64 },
+    /// Tells a server the result: the parts in which it differs.
+    Verdict { differs: Vec<String> },
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+pub(crate) struct Digests {
+    /// Hashes in hexadecimal, by the name of the part. Empty if rows are missing or unreadable.
+    pub parts: BTreeMap<String, String>,
+    /// Stored rows that were read.
+    pub rows: u64,
+    /// Of a sharded history: a hash for each slot that the server held throughout the read.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub slots: BTreeMap<Slot, String>,
+    /// Some row has text that the server's own history deletes, in whichever slot.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_deleted_text: bool,
+}
+
+/// An order-independent hash of rows, since each kind of store has its own order.
+#[derive(Default)]
+struct RowSum(u128);
+
+impl RowSum {
+    fn add(&mut self, row: &Row) {
+        let hash = stored::next_hash(&[0; 32], std::slice::from_ref(row));
+        let half = hash.first_chunk().copied().unwrap_or_default();
+        self.0 = self.0.wrapping_add(u128::from_be_bytes(half));
+    }
+
+    fn hex(&self) -> String {
+        format!("{:032x}", self.0)
+    }
+}
+
+pub(crate) fn is_marked(items: &[Bytes]) -> bool {
+    items.contains(&MARKER)
+}
+
+/// Puts a marked entry into the log, and returns its index once it is applied here.
+pub(crate) async fn mark_log(ctx: &ServerContext) -> Option<u64> {
+    let state = &ctx.setup.state;
+    let before = state.read(|r| r.applied);
+    for _ in 0..SUBMISSIONS {
+        let mut is_queued = false;
+        for _ in 0..POLLS {
+            is_queued = is_queued || ctx.node.submit(MARKER.clone(), 1).is_ok();
+            sleep(POLL_INTERVAL).await;
+            let last = lock(&state.integrity().0).digests.keys().next_back().copied();
+            if last > Some(before) {
+                return last;
+            }
+        }
+    }
+    None
+}
+
+/// Hashes the state in memory and in the store. Apply must be paused at this rolling hash.
+pub async fn capture(reader: &StateReader, store: &dyn Store, hash: [u8; 32]) {
+    let index = reader.read(|r| r.applied);
+    let digests = of_state(reader.clone(), store, hash).await.map_err(|why| why.to_string());
+    let kept = &mut lock(&reader.integrity().0).digests;
+    kept.insert(index, digests);
+    if kept.len() > KEPT {
+        kept.pop_first();
+    }
+}
+
+async fn of_state(reader: StateReader, store: &dyn Store, hash: [u8; 32]) -> io::Result<Digests> {
+    let writes = store.load().await.map_err(io::Error::other)?;
+    let digests = spawn_blocking(move || {
+        let mut loaded = State::default();
+        let rows = writes.len() as u64;
+        writes.into_iter().for_each(|write| loaded.load(write));
+        let mut parts = of_tables(&loaded, "in the store");
+        parts.extend(reader.read(|r| of_tables(&r.state, "in memory")));
+        parts.insert(WRITES.to_owned(), blake3::Hash::from_bytes(hash).to_string());
+        Digests { parts, rows, ..Digests::default() }
+    });
+    Ok(digests.await?)
+}
+
+fn of_tables(state: &State, place: &str) -> BTreeMap<String, String> {
+    let mut sums: BTreeMap<_, RowSum> = BTreeMap::new();
+    for row in state.rows().flat_map(|write| stored::rows(0, &write)) {
+        sums.entry(row.table).or_default().add(&row);
+    }
+    sums.iter()
+        .map(|(table, sum)| (format!("{table:?} {place}").to_lowercase(), sum.hex()))
+        .collect()
+}
+
+async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, StoreError> {
+    let _pin = ctx.store.upkeep().pin().await;
+    let removals = ctx.setup.state.read(|r| Removals::of(&r.state));
+    let own = Holder::of(ctx);
+    let shards = ctx.setup.state.read(|r| r.state.shards().clone());
+    let everywhere = if shards.is_sharded() { Slots::NONE } else { Slots::ALL };
+    // The holders of a lost slot may have different parts of it.
+    let mut held = own.held().await - everywhere - shards.incomplete;
+    let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
+    let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));
+    let mut sum = RowSum::default();
+    let mut rows = 0;
+    let mut has_deleted_text = false;
+    while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
+        after = Some(last);
+        has_deleted_text = has_deleted_text || keeps_deleted_text(&*ctx.store, &page).await?;
+        let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
+        let page = page.collect::<Result<Vec<Row>, _>>()?;
+        rows += page.len() as u64;
+        // Index rows follow the row that they refer to.
+        let mut slots = Vec::new();
+        for row in page.iter().take_while(|_| !held.is_empty()) {
+            match row.table {
+                Table::History => slots = slots_of(row)?,
+                Table::Exports => slots.clear(),
+                _ => {}
+            }
+            slots.iter().for_each(|slot| sums.entry(*slot).or_default().add(row));
+        }
+        filter_page(&*ctx.store, everywhere, true, page).await?.iter().for_each(|row| sum.add(row));
+    }
+    held = held & own.held().await;
+    let slots = held.iter().map(|slot| (slot, sums.entry(slot).or_default().hex())).collect();
+    let parts = BTreeMap::from([(HISTORY.to_owned(), sum.hex())]);
+    Ok(Digests { parts, rows, slots, has_deleted_text })
+}
+
+/// The slots in which a row of history has messages.
+fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
+    let unreadable = |error| StoreError::Corrupt(format!("the history holds {error}"));
+    let (conversation, first) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+    let (runs, _) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
+    let count: u64 = runs.iter().map(|run| run.count()).sum();
+    let seqs = (first, first.saturating_add(count.saturating_sub(1)));
+    Ok(ranges(seqs).map(|(seq, _)| slot_of(conversation, seq)).collect())
+}
+
+pub(crate) async fn answer(ctx: &ServerContext, question: DigestRequest) -> io::Result<Digests> {
+    match question {
+        DigestRequest::State { index } => {
+            if !ctx.node.wait_applied(index, CATCH_UP).await {
+                return Err(io::Error::other("it has not applied the log that far"));
+            }
+            let kept = lock(&ctx.setup.state.integrity().0).digests.get(&index).cloned();
+            let missed =
+                || Err("it was restarted or got a snapshot just now: try again".to_owned());
+            kept.unwrap_or_else(missed).map_err(io::Error::other)
+        }
+        DigestRequest::History { from, to } => {
+            ctx.node
+                .read_barrier()
+                .await
+                .map_err(|_| io::Error::other("it reaches no majority"))?;
+            match of_history(ctx, from, to).await {
+                Err(StoreError::Corrupt(why)) => {
+                    tracing::error!(why, "the history is damaged");
+                    Ok(Digests::default())
+                }
+                digests => digests.map_err(io::Error::other),
+            }
+        }
+        DigestRequest::Verdict { differs } => {
+            set_diverged(ctx, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
+            Ok(Digests::default())
+        }
+    }
+}

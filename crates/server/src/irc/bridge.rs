@@ -1,0 +1,120 @@
+//! Connects a translator and a session, sans-IO. The session produces only while the translator has
+//! room, so a slow IRC client falls behind and is served from the store like any other.
+
+use crate::hub::{Mailbox, SessionEvent};
+use crate::session::{Output, Session, SessionContext};
+use rustchat_chat::event::Event;
+use rustchat_chat::ids::UserId;
+use rustchat_gateways::irc::{Action, Translator, View};
+use rustchat_wire::client::decode_server;
+use rustchat_wire::message::ClientMsg;
+use std::sync::Arc;
+use std::time::Instant;
+
+pub(crate) struct Bridge {
+    pub translator: Translator,
+    pub session: Session,
+    setup: Arc<SessionContext>,
+    /// The session knows of all its messages up to this log index.
+    known: u64,
+}
+
+impl Bridge {
+    pub const fn new(translator: Translator, session: Session, setup: Arc<SessionContext>) -> Self {
+        Self { translator, session, setup, known: 0 }
+    }
+
+    /// Does one piece of work, after which the translator's actions and the session's outputs must
+    /// be executed. Returns false if there is none.
+    pub(crate) fn advance(&mut self, mailbox: &mut Mailbox, now: Instant, now_ms: u64) -> bool {
+        if self.translator.is_closed() {
+            return false;
+        }
+        if self.check_ended(mailbox) {
+            return true;
+        }
+        if self.session.next_tick().is_some_and(|at| now >= at) {
+            self.session.on_tick(now);
+        }
+        let presence = &self.setup.presence;
+        let is_online =
+            &|user: UserId| presence.look_up([user].into_iter()).get(&user) == Some(&true);
+        let translated = self.setup.state.read(|r| {
+            let state = &r.state;
+            let applied = r.applied;
+            self.translator.advance(View { state, applied, is_online, now, now_ms })
+        });
+        translated || (self.translator.has_room() && self.advance_session(mailbox, now))
+    }
+
+    /// Ends the session if its device was revoked or has connected again. Returns whether it was.
+    fn check_ended(&mut self, mailbox: &Mailbox) -> bool {
+        if mailbox.revoked() {
+            self.session.on_revoked();
+        } else if mailbox.replaced() {
+            self.session.on_replaced();
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn advance_session(&mut self, mailbox: &mut Mailbox, now: Instant) -> bool {
+        // Check the flag first: an empty mailbox then means that nothing up to `known` was dropped.
+        if mailbox.take_behind() {
+            self.note_scan();
+            self.session.on_behind(now);
+        } else if let Some(delivery) = mailbox.try_next() {
+            // Events after the end of this session are not for it.
+            if self.check_ended(mailbox) {
+                return true;
+            }
+            self.known = self.known.max(delivery.index);
+            for event in &delivery.events {
+                if let SessionEvent::Event(Event::ReadTime { conversation, .. }) = event {
+                    self.translator.on_marker(*conversation);
+                }
+            }
+            self.session.on_events(delivery, now);
+        } else if let Some(news) = mailbox.take_presence() {
+            self.session.on_presence(news, now);
+        } else if !self.session.advance(now) {
+            if self.session.is_caught_up() {
+                return self.translator.on_caught_up(self.known, now);
+            }
+            return self.session.has_pushed_reachable() && self.translator.on_idle(now);
+        }
+        true
+    }
+
+    /// Notes that the session is about to look up all its conversations in the state.
+    fn note_scan(&mut self) {
+        self.known = self.setup.state.read(|r| r.applied);
+    }
+
+    /// Executes an action that is for the session, and returns any other.
+    pub(crate) fn on_action(&mut self, action: Action, now: Instant) -> Option<Action> {
+        let Action::Send(message) = action else { return Some(action) };
+        if matches!(message, ClientMsg::Resume { .. }) {
+            self.note_scan();
+        }
+        self.session.on_frame(message, now);
+        None
+    }
+
+    /// Executes an output of the session that concerns the connection.
+    pub(crate) fn on_output(&mut self, output: Output) {
+        match output {
+            Output::Send(message) => self.translator.on_message(message),
+            Output::Encoded(payload) => match decode_server(payload) {
+                Ok(message) => self.translator.on_message(message),
+                Err(error) => {
+                    tracing::error!(%error, "a message for an IRC client cannot be read");
+                    self.translator.close("this server cannot read its store now");
+                }
+            },
+            Output::Close => self.translator.close("the session has ended"),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! Answers the translator's queries from the history, within what the user may read. Times and log
+//! indexes are found by binary search, because histories are keyed by seq.
+
+use crate::history::{History, HistoryError};
+use crate::replica::StateReader;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_chat::note::Note;
+use rustchat_chat::state::Listed;
+use rustchat_chat::visibility::Visibility;
+use rustchat_gateways::irc::query::{Anchor, Query, QueryResult, Selection};
+use rustchat_store::StoreError;
+use rustchat_wire::{client, stored};
+use std::ops::Bound;
+
+/// Seqs that are read at a time.
+const STEP: u64 = 64;
+/// Maximum number of seqs read for one page, however few of them the client is shown.
+const PAGE_SEQS: u64 = 65_536;
+/// How far back the note about an invitation or removal is looked for.
+const NOTE_SEQS: u64 = 256;
+
+pub(crate) async fn answer(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    query: Query,
+) -> Result<QueryResult, StoreError> {
+    match read(history, state, user, query).await {
+        Ok(answer) => Ok(answer),
+        Err(HistoryError::NoHolder) => {
+            Ok(QueryResult { is_unavailable: true, ..QueryResult::default() })
+        }
+        Err(HistoryError::Store(error)) => Err(error),
+    }
+}
+
+async fn read(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    query: Query,
+) -> Result<QueryResult, HistoryError> {
+    let readable = |id| {
+        state.read(|r| match r.state.visibility(user, id) {
+            Ok(visibility) => {
+                let first = visibility.first_seq().max(r.state.removed_upto(id) + 1);
+                let last = r.state.last_seq(id).unwrap_or(0);
+                Readable { history, id, visibility, first, last }
+            }
+            Err(_) => Readable { history, id, visibility: Visibility::All, first: 1, last: 0 },
+        })
+    };
+    let mut answer = QueryResult::default();
+    match query {
+        Query::SeqsAt(position) => {
+            for (id, joined) in conversations(state, user) {
+                match readable(id).last_where(|_, index| index <= position).await {
+                    // The client gets what its user has not read, once a holder is back.
+                    Err(HistoryError::NoHolder) => answer.is_unavailable = true,
+                    seq => answer.seqs.push((id, seq?.max(joined))),
+                }
+            }
+        }
+        Query::SeqAtTime(id, time) => {
+            answer.seqs.push((id, readable(id).last_where(|at_ms, _| at_ms <= time).await?));
+        }
+        Query::Message(id, seq) => answer.runs = readable(id).messages(seq, seq).await?,
+        Query::OwnNote(id) => answer.runs.extend(own_note(history, state, user, id).await?),
+        Query::History(wanted) => {
+            answer.runs = readable(wanted.conversation).select(&wanted).await?
+        }
+    }
+    Ok(answer)
+}
+
+/// A user's conversations, each with the last seq before they joined it.
+fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, u64)> {
+    let entry = |listed: Listed<'_>| match listed {
+        Listed::Direct(direct) => (direct.row.id, 0),
+        Listed::Room(own) => (own.id(), own.member.since.saturating_sub(1)),
+    };
+    state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
+}
+
+/// The latest note about the user's invitation or departure. Nothing else is returned, because the
+/// user is not a member.
+async fn own_note(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    id: ConversationId,
+) -> Result<Option<Run>, HistoryError> {
+    let (name, removed, last) = state.read(|r| {
+        (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0))
+    });
+    let all = Readable { history, id, visibility: Visibility::All, first: removed + 1, last };
+    let recent = all.messages(last.saturating_sub(NOTE_SEQS), last).await?;
+    Ok(recent.into_iter().rfind(|run| match run.bodies.first().and_then(Note::of) {
+        Some(Note::Left) => run.sender == user,
+        Some(Note::Invited(who) | Note::Removed(who) | Note::Banned(who)) => who == name,
+        _ => false,
+    }))
+}
+
+/// The seqs `first..=last` of a conversation.
+struct Readable<'a> {
+    history: &'a History,
+    id: ConversationId,
+    visibility: Visibility,
+    first: u64,
+    last: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Older,
+    Newer,
+}
+
+impl Readable<'_> {
+    /// The first stored runs in a range.
+    async fn runs(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
+        let page =
+            self.history.visible_page(self.visibility, self.id, (from, to), limits::PAGE_BYTES);
+        let mut all = Vec::new();
+        for (_, value) in page.await? {
+            let (runs, _) = stored::decode_runs(value)?;
+            all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
+        }
+        Ok(all)
+    }
+
+    /// The commit time and the log index of a message, if it is stored.
+    async fn time_and_index(&self, seq: u64) -> Result<Option<(u64, u64)>, HistoryError> {
+        let page = self.history.page(self.id, seq, seq, 1).await?;
+        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
+        let (runs, index) = stored::decode_runs(value)?;
+        let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
+        Ok(run.map(|run| (run.at_ms, index)))
+    }
+
+    /// The messages in a range, each as a run of its own.
+    async fn messages(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
+        let mut from = from.max(self.first);
+        let to = to.min(self.last);
+        let mut messages = Vec::new();
+        while from <= to {
+            let runs = self.runs(from, to).await?;
+            let Some(last) = runs.last() else { break };
+            from = last.last_seq() + 1;
+            for run in &runs {
+                messages.extend((0..run.bodies.len()).map(|offset| run.part(offset, 1)));
+            }
+        }
+        Ok(messages)
+    }
+
+    /// The last seq whose time and log index are early enough, or the one before `first`.
+    async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, HistoryError> {
+        // Goes back from the last message in doubling steps: most searches end near it, and older
+        // ranges may be on servers that are down.
+        let mut low = self.first - 1;
+        let mut high = self.last;
+        let mut probe = self.last;
+        while low < high {
+            // A message that is not in the store yet counts as too late.
+            match self.time_and_index(probe).await? {
+                Some((at_ms, index)) if is_early(at_ms, index) => low = probe,
+                _ => high = probe - 1,
+            }
+            probe = (low + high).div_ceil(2).max(high.saturating_sub(self.last - high));
+        }
+        Ok(low)
+    }
+
+    /// The last seq before an anchor and the first one after it; `None` for an unknown message.
+    async fn locate(&self, anchor: Anchor) -> Result<Option<(u64, u64)>, HistoryError> {
+        Ok(match anchor {
+            Anchor::Start => Some((0, self.first)),
+            Anchor::End => Some((self.last, u64::MAX)),
+            Anchor::Time(time) => {
+                let before = self.last_where(|at_ms, _| at_ms < time).await?;
+                Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
+            }
+            Anchor::Message(id) => {
+                let seq = self.history.seq_of(self.id, 1, id).await?;
+                seq.map(|seq| (seq.saturating_sub(1), seq + 1))
+            }
+        })
+    }
+
+    async fn select(&self, wanted: &Selection) -> Result<Vec<Run>, HistoryError> {
+        let Some((before, after)) = self.locate(wanted.from).await? else { return Ok(Vec::new()) };
+        let Some(towards) = wanted.towards else {
+            let mut page =
+                self.page(wanted, (0, before), Direction::Older, wanted.limit / 2).await?;
+            let rest = wanted.limit.saturating_sub(page.len()).max(1);
+            page.extend(self.page(wanted, (before + 1, self.last), Direction::Newer, rest).await?);
+            return Ok(page);
+        };
+        let (seqs, direction) = match self.locate(towards).await? {
+            Some((end, _)) if after <= end => ((after, end), Direction::Newer),
+            Some((_, start)) => ((start, before), Direction::Older),
+            None => return Ok(Vec::new()),
+        };
+        self.page(wanted, seqs, direction, wanted.limit).await
+    }
+
+    /// The first `limit` messages of a range in this direction, in order of seq. Unless the client
+    /// pages by ID, those of the last one's millisecond are added: its next page would skip them.
+    async fn page(
+        &self,
+        wanted: &Selection,
+        (from, to): (u64, u64),
+        direction: Direction,
+        limit: usize,
+    ) -> Result<Vec<Run>, HistoryError> {
+        let from = from.max(self.first);
+        let to = to.min(self.last);
+        let is_by_id = matches!(wanted.from, Anchor::Message(_));
+        let most = limit + if is_by_id { 0 } else { 2 * limits::ENTRY_MESSAGES };
+        let mut page = Vec::<Run>::new();
+        let mut passed = 0;
+        'read: while from <= to && passed <= (to - from).min(PAGE_SEQS) {
+            let near = passed;
+            let far = (passed + STEP - 1).min(to - from);
+            let mut messages = match direction {
+                Direction::Newer => self.messages(from + near, from + far).await?,
+                Direction::Older => self.messages(to - far, to - near).await?,
+            };
+            messages.retain(|run| run.bodies.iter().all(|body| wanted.includes(body)));
+            if direction == Direction::Older {
+                messages.reverse();
+            }
+            for run in messages {
+                let is_simultaneous = page.last().is_some_and(|last| last.at_ms == run.at_ms);
+                if page.len() >= if is_simultaneous { most } else { limit } {
+                    break 'read;
+                }
+                page.push(run);
+            }
+            passed += STEP;
+        }
+        page.sort_by_key(|run| run.first_seq);
+        Ok(page)
+    }
+}

@@ -1,0 +1,213 @@
+//! Drives one IRC connection: its socket, queries and timers.
+
+use super::bridge::Bridge;
+use super::{IrcGateway, history, socket};
+use crate::context::{ServerContext, cluster_state};
+use crate::login_limits::Eviction;
+use crate::session::Session;
+use crate::session::task::{CLOSE_TIMEOUT, Driver, Permits, evicted};
+use futures::StreamExt;
+use futures::future::{BoxFuture, OptionFuture};
+use rustchat_chat::limits;
+use rustchat_gateways::irc::query::QueryResult;
+use rustchat_gateways::irc::{Action, Translator};
+use rustchat_net::tls::{ReadHalf, Stream, WriteHalf};
+use rustchat_os::clock;
+use rustchat_store::StoreError;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::task::yield_now;
+use tokio::time::{sleep_until, timeout};
+
+/// Pieces of work that are done in a row before other connections get their turn.
+const BATCH: usize = 256;
+
+struct IrcTask {
+    ctx: Arc<ServerContext>,
+    gateway: IrcGateway,
+    bridge: Bridge,
+    driver: Driver,
+    reader: ReadHalf,
+    writer: WriteHalf,
+    /// The translator's query.
+    reading: Option<BoxFuture<'static, Result<QueryResult, StoreError>>>,
+    /// The TLS layer may have buffered bytes that need a flush.
+    unflushed: bool,
+    /// When the client last accepted bytes, and when the output was last empty.
+    taken: Instant,
+    drained: Instant,
+}
+
+pub(super) async fn serve(
+    gateway: IrcGateway,
+    ctx: Arc<ServerContext>,
+    stream: Stream,
+    peer: SocketAddr,
+    permits: Permits,
+) -> io::Result<()> {
+    let mut task = IrcTask::new(gateway, ctx, stream, peer, permits)?;
+    let ended = task.run().await;
+    drop(task.driver.permits.before_login.take());
+    if let Some(device) = task.driver.device {
+        // Submitted now, because the client may reconnect to another server at once.
+        task.gateway.positions.submit_of(&task.ctx, device);
+    }
+    ended?;
+    let close = socket::close(&mut task.reader, &mut task.writer, task.bridge.translator.output());
+    timeout(CLOSE_TIMEOUT, close).await?
+}
+
+fn new_session(ctx: &ServerContext, now: Instant) -> Session {
+    Session::new(ctx.current_setup(), cluster_state(&ctx.status()), rand::random(), now)
+}
+
+impl IrcTask {
+    fn new(
+        gateway: IrcGateway,
+        ctx: Arc<ServerContext>,
+        stream: Stream,
+        peer: SocketAddr,
+        permits: Permits,
+    ) -> io::Result<Box<Self>> {
+        stream.socket().set_nodelay(true)?;
+        let (reader, writer) = stream.split();
+        let now = Instant::now();
+        let translator = Translator::new(Arc::clone(&gateway.name), rand::random(), now);
+        Ok(Box::new(Self {
+            bridge: Bridge::new(translator, new_session(&ctx, now), Arc::clone(&ctx.setup)),
+            driver: Driver::new(Arc::clone(&ctx), peer, "irc", permits),
+            ctx,
+            gateway,
+            reader,
+            writer,
+            reading: None,
+            unflushed: false,
+            taken: now,
+            drained: now,
+        }))
+    }
+
+    /// Runs until the last line is in the output.
+    async fn run(&mut self) -> io::Result<()> {
+        let mut cluster = self.ctx.cluster.clone();
+        let mut draining = self.ctx.draining.clone();
+        let stop = self.ctx.stop.clone();
+        draining.mark_unchanged();
+        loop {
+            let has_more = self.advance();
+            if self.bridge.translator.is_closed() {
+                return Ok(());
+            }
+            if has_more {
+                yield_now().await;
+            }
+            let tick = self.next_tick()?;
+            let translator = &self.bridge.translator;
+            let writes = self.unflushed || !translator.output().is_empty();
+            tokio::select! {
+                () = stop.cancelled() => self.bridge.session.on_shutdown(),
+                why = evicted(self.driver.permits.before_login.as_ref()) => match why {
+                    Eviction::TooSlow => self.bridge.translator.on_message(why.message()),
+                    // An evicted client is not waited for, since its slot is already in use.
+                    Eviction::Displaced => return Err(io::ErrorKind::ConnectionAborted.into()),
+                },
+                // After an error, the lines that have arrived are still executed.
+                read = socket::read(&mut self.reader), if translator.wants_input() => {
+                    self.bridge.translator.on_bytes(&read.unwrap_or_default());
+                }
+                written = socket::write(&mut self.writer, translator.output()), if writes => {
+                    self.on_written(written.ok());
+                }
+                Some(answer) = self.driver.queries.next(), if translator.has_room() => {
+                    self.bridge.session.on_answer(answer, Instant::now());
+                }
+                Some(answer) = OptionFuture::from(self.reading.as_mut()) => self.on_answer(answer),
+                _ = self.driver.mailbox.next(false) => {}
+                Ok(()) = cluster.changed() => {
+                    let state = *cluster.borrow_and_update();
+                    self.bridge.session.on_cluster(state, Instant::now());
+                }
+                Ok(()) = draining.changed() => if *draining.borrow_and_update() {
+                    self.bridge.session.on_drain();
+                },
+                () = sleep_until(tick.into()) => {}
+                () = std::future::ready(()), if has_more => {}
+            }
+        }
+    }
+
+    /// The next deadline. Fails if the client has stopped reading, or reads too slowly.
+    fn next_tick(&self) -> io::Result<Instant> {
+        let stuck =
+            (self.taken + limits::CLIENT_WRITE_TIMEOUT).min(self.drained + limits::CLIENT_SLOW);
+        if Instant::now() >= stuck {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
+        let ticks = [self.bridge.translator.next_tick(), self.bridge.session.next_tick()];
+        Ok(ticks.into_iter().flatten().fold(stuck, Instant::min))
+    }
+
+    /// Output that cannot be written is dropped. The connection ends with its input.
+    fn on_written(&mut self, count: Option<usize>) {
+        let translator = &mut self.bridge.translator;
+        translator.on_written(count.unwrap_or(translator.output().len()));
+        self.unflushed = count.is_some_and(|count| count > 0);
+        self.taken = Instant::now();
+    }
+
+    fn on_answer(&mut self, answer: Result<QueryResult, StoreError>) {
+        self.reading = None;
+        match answer {
+            Ok(answer) => self.bridge.translator.on_answer(answer),
+            Err(error) => {
+                tracing::error!(%error, "the store could not be read for an IRC client");
+                self.bridge.translator.close("this server cannot read its store now");
+            }
+        }
+    }
+
+    /// Returns whether there is more to do at once.
+    fn advance(&mut self) -> bool {
+        let now = Instant::now();
+        let now_ms = clock::now_ms();
+        if self.bridge.translator.output().is_empty() {
+            (self.taken, self.drained) = (now, now);
+        }
+        self.act(now);
+        (0..BATCH).all(|_| {
+            let advanced = self.bridge.advance(&mut self.driver.mailbox, now, now_ms);
+            self.act(now) || advanced
+        })
+    }
+
+    /// Executes actions and outputs. Returns whether the translator got something.
+    fn act(&mut self, now: Instant) -> bool {
+        for action in self.bridge.translator.actions() {
+            match self.bridge.on_action(action, now) {
+                Some(Action::NewSession) => {
+                    self.bridge.session = new_session(&self.ctx, now);
+                    self.driver.mailbox = self.ctx.hub.attach();
+                }
+                Some(Action::Read(user, query)) => {
+                    let all = self.ctx.history.clone();
+                    let state = self.ctx.setup.state.clone();
+                    let answer = async move { history::answer(&all, &state, user, query).await };
+                    self.reading = Some(Box::pin(answer));
+                }
+                Some(Action::Replayed(device, index)) => {
+                    self.gateway.positions.set_replayed(&self.ctx, device, index);
+                }
+                Some(Action::ReadTime(user, conversation, at_ms)) => {
+                    self.gateway.positions.set_read_time(&self.ctx, (user, conversation), at_ms);
+                }
+                Some(Action::Send(_)) | None => {}
+            }
+        }
+        let outputs = self.driver.execute(&mut self.bridge.session);
+        let has_outputs = !outputs.is_empty();
+        outputs.into_iter().for_each(|output| self.bridge.on_output(output));
+        has_outputs
+    }
+}

@@ -1,0 +1,58 @@
+//! Keepalives of a running server, with its last status, for supervision.
+
+use super::context::ServerContext;
+use rustchat_chat::limits;
+use rustchat_raft::NodeStatus;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::sync::watch;
+use tokio::time::MissedTickBehavior;
+
+/// A server's last keepalive.
+#[derive(Clone, Debug, Default)]
+pub struct Liveness {
+    /// Counts keepalives. Increases while Raft responds, with or without a leader, or while the
+    /// server waits for its database.
+    pub beats: u64,
+    /// Time of the last keepalive; `None`: there was none yet.
+    pub at: Option<Instant>,
+    /// The node's status; `None` while the server waits for its database.
+    pub node: Option<NodeStatus>,
+    /// What the server waits for before it can serve.
+    pub unavailable: Option<String>,
+}
+
+fn record(liveness: &watch::Sender<Liveness>, node: Option<NodeStatus>) {
+    liveness.send_modify(|liveness| {
+        liveness.beats += 1;
+        liveness.at = Some(Instant::now());
+        liveness.node = node;
+    });
+}
+
+/// Sends a keepalive whenever the node's main loop responds.
+pub(super) async fn follow(ctx: Arc<ServerContext>, liveness: watch::Sender<Liveness>) {
+    let mut beats = ctx.node.beats();
+    let watch = async {
+        while beats.changed().await.is_ok() {
+            record(&liveness, Some(ctx.status()));
+        }
+    };
+    ctx.stop.run_until_cancelled(watch).await;
+}
+
+/// Does `work` while no node runs, and sends keepalives meanwhile.
+pub(super) async fn alive_during<T>(
+    liveness: &watch::Sender<Liveness>,
+    work: impl Future<Output = T>,
+) -> T {
+    let mut work = std::pin::pin!(work);
+    let mut every = tokio::time::interval(limits::LIVENESS_INTERVAL);
+    every.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            done = &mut work => return done,
+            _ = every.tick() => record(liveness, None),
+        }
+    }
+}

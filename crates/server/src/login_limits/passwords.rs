@@ -1,0 +1,339 @@
+//! Hashes passwords with Argon2id, one at a time on a low-priority thread, so that a burst of
+//! logins cannot starve Raft of processor time. Delays logins after failed attempts.
+
+use super::fair_queue::FairQueue;
+use super::origin::Origin;
+use crate::context::lock;
+use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
+use argon2::{Algorithm, Argon2, Block, Params, Version};
+use rustchat_chat::limits;
+use rustchat_chat::password::{forms, prepared};
+use rustchat_os::priority::lower_priority_moderately;
+use std::collections::BTreeMap;
+use std::io;
+use std::net::IpAddr;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
+
+/// Argon2id with OWASP's minimum parameters: 19 MiB, two passes, one lane.
+const MEMORY_KIB: u32 = 19 * 1024;
+const PASSES: u32 = 2;
+/// The blocks are allocated in one piece of this many bytes, of which only those in use are ever
+/// touched. When a large piece is freed, glibc raises its thresholds to that size, and from then on
+/// keeps up to twice as much freed memory on every thread. Pieces above 32 MiB do not raise the
+/// thresholds and are returned to the system at once.
+const PIECE: usize = 33 << 20;
+
+/// Failed attempts without a delay: people mistype.
+const FREE_TRIES: u32 = 3;
+/// The delay after the first attempt that is not free. It doubles up to `MAX_WAIT`.
+const FIRST_WAIT: Duration = Duration::from_secs(1);
+const MAX_WAIT: Duration = Duration::from_secs(60);
+/// Wrong passwords from one address, under any names, without a delay. An office shares an address.
+const FREE_TRIES_PER_ADDRESS: u32 = 20;
+/// An address gets one of them back in this time: faster than a few clients with an outdated
+/// password use them up.
+const ADDRESS_REFILL: Duration = Duration::from_secs(6);
+
+/// After a wrong password the thread pauses for this many times as long as the check took, so that
+/// guessing takes at most a quarter of a core.
+const PAUSE_FACTOR: u32 = 3;
+/// The longest such pause.
+const MAX_PAUSE: Duration = Duration::from_millis(200);
+
+/// Why a password was not checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PasswordError {
+    /// Too many passwords are queued, overall or from this address: retry later.
+    Full,
+    /// Argon2 failed.
+    Failed,
+}
+
+enum Job {
+    Hash { password: String, answer: oneshot::Sender<Option<String>> },
+    Verify { password: String, hash: Option<String>, answer: oneshot::Sender<Option<bool>> },
+}
+
+/// The jobs for the thread.
+struct Queue {
+    jobs: FairQueue<Job>,
+    /// No more jobs can be added.
+    closed: bool,
+}
+
+struct JobQueue {
+    queue: Mutex<Queue>,
+    changed: Condvar,
+}
+
+impl JobQueue {
+    /// Waits for the next job; `None` once the queue is closed and empty.
+    fn next(&self) -> Option<Job> {
+        let mut queue = lock(&self.queue);
+        loop {
+            let job = queue.jobs.pop();
+            if job.is_some() || queue.closed {
+                return job;
+            }
+            queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
+        }
+    }
+}
+
+/// Closes the queue when dropped.
+struct QueueHandle(Arc<JobQueue>);
+
+impl Drop for QueueHandle {
+    fn drop(&mut self) {
+        lock(&self.0.queue).closed = true;
+        self.0.changed.notify_all();
+    }
+}
+
+/// A handle to the hashing thread. Cheap to clone; the thread ends with the last clone.
+#[derive(Clone)]
+pub(crate) struct HashQueue {
+    queue_handle: Arc<QueueHandle>,
+}
+
+/// The hash function. Tests replace it.
+trait Hashing: Send + 'static {
+    /// Hashes a password with a new salt into a PHC string.
+    fn hash(&self, password: &[u8]) -> Option<String>;
+    /// Checks a password against a PHC string.
+    fn verify(&self, password: &[u8], hash: &str) -> Option<bool>;
+}
+
+struct Argon;
+
+impl Hashing for Argon {
+    fn hash(&self, password: &[u8]) -> Option<String> {
+        hash(password)
+    }
+
+    fn verify(&self, password: &[u8], hash: &str) -> Option<bool> {
+        verify(password, hash)
+    }
+}
+
+impl HashQueue {
+    /// Starts the thread.
+    ///
+    /// # Errors
+    /// The system cannot create another thread.
+    pub fn start() -> io::Result<(Self, JoinHandle<()>)> {
+        Self::start_with(Argon)
+    }
+
+    fn start_with(hashing: impl Hashing) -> io::Result<(Self, JoinHandle<()>)> {
+        let jobs = FairQueue::new(limits::PASSWORDS, limits::PASSWORDS_PER_ADDRESS);
+        let queue = Mutex::new(Queue { jobs, closed: false });
+        let waiting = Arc::new(JobQueue { queue, changed: Condvar::new() });
+        let thread = std::thread::Builder::new().name("passwords".to_owned());
+        let own = Arc::clone(&waiting);
+        let handle = thread.spawn(move || work(&own, &hashing))?;
+        Ok((Self { queue_handle: Arc::new(QueueHandle(waiting)) }, handle))
+    }
+
+    /// Hashes a new password from this address into a PHC string.
+    ///
+    /// # Errors
+    /// See [`PasswordError`].
+    pub async fn hash(&self, from: IpAddr, password: String) -> Result<String, PasswordError> {
+        let (answer, hashed) = oneshot::channel();
+        self.submit(from, Job::Hash { password, answer });
+        hashed.await.map_err(|_| PasswordError::Full)?.ok_or(PasswordError::Failed)
+    }
+
+    /// Checks a password from this address against a hash. Without a hash the same work is done, so
+    /// that the response time does not reveal whether the user exists.
+    ///
+    /// # Errors
+    /// See [`PasswordError`].
+    pub async fn verify(
+        &self,
+        from: IpAddr,
+        password: String,
+        hash: Option<String>,
+    ) -> Result<bool, PasswordError> {
+        let (answer, verified) = oneshot::channel();
+        self.submit(from, Job::Verify { password, hash, answer });
+        verified.await.map_err(|_| PasswordError::Full)?.ok_or(PasswordError::Failed)
+    }
+
+    /// Queues a job. A job that is rejected or evicted is dropped, which closes the channel for its
+    /// answer.
+    fn submit(&self, from: IpAddr, job: Job) {
+        let QueueHandle(waiting) = &*self.queue_handle;
+        drop(lock(&waiting.queue).jobs.push(Origin::of(from), job));
+        waiting.changed.notify_one();
+    }
+}
+
+fn work(queue: &JobQueue, hashing: &impl Hashing) {
+    lower_priority_moderately();
+    let dummy = hashing.hash(b"the password of nobody").unwrap_or_default();
+    while let Some(job) = queue.next() {
+        match job {
+            // Skip the job if its session has gone away.
+            Job::Hash { password, answer } => {
+                if !answer.is_closed() {
+                    drop(answer.send(hashing.hash(prepared(&password).as_bytes())));
+                }
+            }
+            Job::Verify { password, hash, answer } => {
+                if !answer.is_closed() {
+                    // The bot of a webhook has no password.
+                    let hash = hash.filter(|hash| !hash.is_empty());
+                    let known = hash.is_some();
+                    let hash = hash.unwrap_or_else(|| dummy.clone());
+                    let begin = Instant::now();
+                    let right = verify_forms(hashing, &password, &hash);
+                    let right = right.map(|right| right && known);
+                    if answer.send(right).is_err() {
+                        tracing::debug!("nobody waits for this password any more");
+                    }
+                    if right != Some(true) {
+                        // Guessing costs processor time and memory bandwidth at any thread
+                        // priority.
+                        std::thread::park_timeout((begin.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE));
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Checks each form of the password against the hash. Most passwords have one form.
+fn verify_forms(hashing: &impl Hashing, password: &str, hash: &str) -> Option<bool> {
+    let mut right = None;
+    for form in forms(password) {
+        right = hashing.verify(form.as_bytes(), hash);
+        if right != Some(false) {
+            break;
+        }
+    }
+    right
+}
+
+/// Runs Argon2 in memory that is returned to the system at once.
+fn compute(argon2: &Argon2<'_>, password: &[u8], salt: Salt<'_>, length: usize) -> Option<Output> {
+    let mut space = [0; Salt::MAX_LENGTH];
+    let salt = salt.decode_b64(&mut space).ok()?;
+    let count = argon2.params().block_count();
+    let mut blocks = Vec::with_capacity(count.max(PIECE / Block::SIZE));
+    blocks.resize(count, Block::default());
+    let fill = |out: &mut [u8]| {
+        argon2.hash_password_into_with_memory(password, salt, out, &mut blocks).map_err(Into::into)
+    };
+    Output::init_with(length, fill).ok()
+}
+
+fn hash(password: &[u8]) -> Option<String> {
+    let params = Params::new(MEMORY_KIB, PASSES, 1, None).ok()?;
+    let algorithm = Algorithm::Argon2id;
+    let version = Version::V0x13;
+    let salt = SaltString::encode_b64(&rand::random::<[u8; 16]>()).ok()?;
+    let salt = salt.as_salt();
+    let written = ParamsString::try_from(&params).ok()?;
+    let argon2 = Argon2::new(algorithm, version, params);
+    let output = compute(&argon2, password, salt, Params::DEFAULT_OUTPUT_LEN)?;
+    let hash = PasswordHash {
+        algorithm: algorithm.ident(),
+        version: Some(version.into()),
+        params: written,
+        salt: Some(salt),
+        hash: Some(output),
+    };
+    Some(hash.to_string())
+}
+
+fn verify(password: &[u8], hash: &str) -> Option<bool> {
+    let hash = PasswordHash::new(hash).ok()?;
+    // The parameters are taken from the hash itself.
+    let algorithm = Algorithm::try_from(hash.algorithm).ok()?;
+    let version = hash.version.map(Version::try_from).transpose().ok()?.unwrap_or_default();
+    let argon2 = Argon2::new(algorithm, version, Params::try_from(&hash).ok()?);
+    let salt = hash.salt?;
+    let known = hash.hash?;
+    // `Output` compares in constant time.
+    Some(compute(&argon2, password, salt, known.len())? == known)
+}
+
+#[derive(Clone, Copy, Debug)]
+struct FailedAttempts {
+    tries: u32,
+    until: Instant,
+}
+
+/// Failed logins per name and address, and per address. They cause delays, never a ban, and never
+/// for the name alone: an attacker elsewhere cannot lock a user out.
+#[derive(Debug, Default)]
+pub(crate) struct Throttle {
+    failed: BTreeMap<(String, Origin), FailedAttempts>,
+    /// When each address has all its free attempts again.
+    refilled_at: BTreeMap<Origin, Instant>,
+}
+
+impl Throttle {
+    /// How long this name must still wait before its next attempt from this address.
+    #[must_use]
+    pub fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
+        let origin = Origin::of(address);
+        let pair = self.failed.get(&(name.to_owned(), origin));
+        let for_name = pair.map(|failed| failed.until.saturating_duration_since(now));
+        let others_refill = ADDRESS_REFILL * (FREE_TRIES_PER_ADDRESS - 1);
+        let refilled_at = self.refilled_at.get(&origin);
+        let for_address = refilled_at.map(|at| at.saturating_duration_since(now + others_refill));
+        for_name.max(for_address).filter(|wait| !wait.is_zero())
+    }
+
+    /// Counts a wrong password and sets the delay before the next attempt.
+    pub fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
+        self.charge(Origin::of(address), now);
+        if self.failed.len() >= limits::FAILED_LOGINS {
+            self.make_room(now);
+        }
+        let fresh = FailedAttempts { tries: 0, until: now };
+        let failed = self.failed.entry((name.to_owned(), Origin::of(address))).or_insert(fresh);
+        failed.tries = failed.tries.saturating_add(1);
+        let doublings = failed.tries.saturating_sub(FREE_TRIES);
+        if doublings > 0 {
+            let factor = 1u32.checked_shl(doublings - 1).unwrap_or(u32::MAX);
+            failed.until = now + FIRST_WAIT.saturating_mul(factor).min(MAX_WAIT);
+        }
+    }
+
+    /// Attempts that passed [`Self::wait`] together are all charged, and lengthen the next delay.
+    fn charge(&mut self, origin: Origin, now: Instant) {
+        let at = self.refilled_at.entry(origin).or_insert(now);
+        *at = now.max(*at) + ADDRESS_REFILL;
+        if self.refilled_at.len() > limits::FAILED_LOGINS {
+            let first = self.refilled_at.iter().min_by_key(|(_, at)| **at);
+            if let Some(first) = first.map(|(origin, _)| *origin) {
+                self.refilled_at.remove(&first);
+            }
+        }
+    }
+
+    /// Forgets the name's failed attempts after a correct password. Those of the address stay, or
+    /// one account would be enough to guess without a limit.
+    pub fn passed(&mut self, name: &str, address: IpAddr) {
+        self.failed.remove(&(name.to_owned(), Origin::of(address)));
+    }
+
+    fn make_room(&mut self, now: Instant) {
+        self.failed.retain(|_, failed| failed.until + MAX_WAIT > now);
+        while self.failed.len() >= limits::FAILED_LOGINS {
+            let oldest = self.failed.iter().min_by_key(|(_, failed)| failed.until);
+            let Some(key) = oldest.map(|(key, _)| key.clone()) else { return };
+            self.failed.remove(&key);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

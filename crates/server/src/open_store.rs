@@ -1,0 +1,154 @@
+//! Opens a server's store: at the start, again after the database was unavailable, and from scratch
+//! when `--rejoin` replaces rejected data.
+
+use super::audit;
+use super::config::{ServeError, ServerConfig, StoreSpec};
+use crate::mongo::{self, DatabaseLocation};
+use rustchat_store::embedded::{self, Embedded};
+use rustchat_store::{Store, StoreError};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+pub(super) struct OpenedStore {
+    pub store: Arc<dyn Store>,
+    /// The store is new, so `--rejoin` can join with it at once. Existing data is first checked by
+    /// the other servers.
+    pub fresh: bool,
+}
+
+/// Opens the store. `again` means that this process had it open before.
+///
+/// # Errors
+/// [`ServeError::Unavailable`] can be retried; other errors are permanent.
+pub(super) async fn open(config: &ServerConfig, again: bool) -> Result<OpenedStore, ServeError> {
+    let rejoin = config.rejoin && !again;
+    match &config.store {
+        StoreSpec::Open(store) => {
+            // A store that cannot be written to is still unavailable.
+            store.persist().await?;
+            Ok(OpenedStore { store: Arc::clone(store), fresh: true })
+        }
+        StoreSpec::Embedded => {
+            let config = config.clone();
+            // On a blocking thread, since it waits for the disk.
+            let opened = spawn_blocking(move || open_embedded(&config, rejoin)).await;
+            let failed = |why| ServeError::Failed(format!("opening the store: {why}"));
+            let (store, fresh) = opened.map_err(failed)??;
+            Ok(OpenedStore { store: Arc::new(store), fresh })
+        }
+        StoreSpec::Mongo(url) => {
+            let (store, fresh) = open_mongo(&database_location(config, url), rejoin, again).await?;
+            Ok(OpenedStore { store, fresh })
+        }
+    }
+}
+
+/// Moves rejected data aside and opens an empty store in its place.
+///
+/// # Errors
+/// See [`open`].
+pub(super) async fn open_replacement(config: &ServerConfig) -> Result<OpenedStore, ServeError> {
+    match &config.store {
+        StoreSpec::Open(_) => {}
+        StoreSpec::Embedded => {
+            let dir = config.data.clone();
+            let moved = spawn_blocking(move || move_aside(&dir)).await;
+            moved.map_err(|why| ServeError::Failed(format!("moving the data aside: {why}")))??;
+        }
+        StoreSpec::Mongo(url) => move_documents_aside(&database_location(config, url)).await?,
+    }
+    open(config, false).await
+}
+
+pub(super) fn database_location(config: &ServerConfig, url: &str) -> DatabaseLocation {
+    DatabaseLocation {
+        url: url.to_owned(),
+        cluster_name: config.cluster_name.clone(),
+        cluster: config.cluster,
+        node_id: config.node_id,
+    }
+}
+
+/// With `rejoin`, moves damaged data aside. Data of another cluster than `nodes.conf` names is
+/// opened: the other servers know which of the two is right.
+async fn open_mongo(
+    location: &DatabaseLocation,
+    rejoin: bool,
+    again: bool,
+) -> Result<(Arc<dyn Store>, bool), StoreError> {
+    if again {
+        return Ok((mongo::reopen(location).await?, false));
+    }
+    if !rejoin {
+        return Ok((mongo::open(location).await?, false));
+    }
+    let fresh = mongo::is_empty(location).await?;
+    match mongo::open(location).await {
+        Err(StoreError::Corrupt(why)) => {
+            tracing::warn!(why, "the data is damaged");
+            move_documents_aside(location).await?;
+            Ok((mongo::open(location).await?, true))
+        }
+        Err(StoreError::NotOurs(_)) if location.cluster.is_some() => {
+            let any = DatabaseLocation { cluster: None, ..location.clone() };
+            Ok((mongo::open(&any).await?, false))
+        }
+        opened => Ok((opened?, fresh)),
+    }
+}
+
+async fn move_documents_aside(location: &DatabaseLocation) -> Result<(), StoreError> {
+    if let Some(to) =
+        mongo::move_aside(&DatabaseLocation { cluster: None, ..location.clone() }).await?
+    {
+        tracing::warn!(to, "moved the old data aside; joining as a new member");
+    }
+    Ok(())
+}
+
+/// Like [`open_mongo`], for the embedded store.
+fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool), ServeError> {
+    let dir = &config.data;
+    let open = |cluster| embedded::open_with(dir, config.node_id, cluster, config.log_file_bytes);
+    let fresh = !dir.join("identity").exists();
+    match open(config.cluster) {
+        Err(StoreError::Corrupt(why)) if rejoin => {
+            tracing::warn!(why, "the data is damaged");
+            move_aside(dir)?;
+            Ok((open(config.cluster).map_err(|why| explained(dir, why))?, true))
+        }
+        Err(StoreError::NotOurs(_)) if rejoin && config.cluster.is_some() => {
+            Ok((open(None).map_err(|why| explained(dir, why))?, false))
+        }
+        opened => Ok((opened.map_err(|why| explained(dir, why))?, fresh)),
+    }
+}
+
+fn move_aside(dir: &Path) -> Result<(), ServeError> {
+    let moved = embedded::move_aside(dir).map_err(|why| explained(dir, why))?;
+    tracing::warn!(to = %moved.to.display(), "moved the old data aside; joining as a new member");
+    if let Err(error) = audit::keep_trail(&moved.to, dir) {
+        tracing::warn!(%error, "the audit trail stays with the old data");
+    }
+    Ok(())
+}
+
+/// Adds to an I/O error what failed and what to do.
+fn explained(dir: &Path, error: StoreError) -> ServeError {
+    let StoreError::Io(error) = error else { return error.into() };
+    let shown = dir.display();
+    let text = match error.kind() {
+        ErrorKind::PermissionDenied => {
+            let uid = rustix::process::getuid().as_raw();
+            format!("user {uid} cannot write to {shown}: run `chown -R {uid} {shown}`")
+        }
+        _ if error.raw_os_error() == Some(rustix::io::Errno::MFILE.raw_os_error()) => format!(
+            "opening the data in {shown}: {error}. Allow at least 1024 open files (`ulimit -n`, \
+             LimitNOFILE= in a unit)"
+        ),
+        _ => format!("opening the data in {shown}: {error}"),
+    };
+    ServeError::Disk(text)
+}

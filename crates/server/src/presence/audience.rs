@@ -1,0 +1,100 @@
+//! The users who see that a user is online or writing: those who share a direct conversation or a
+//! small room with them. The members of larger rooms are told only how many are online.
+
+use crate::context::ServerContext;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::state::{Listed, State};
+use rustchat_wire::presence::Writer;
+use std::collections::BTreeSet;
+use std::ops::Bound;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Conversations scanned in one read of the state.
+const PAGE: usize = 256;
+
+/// The audience from one page of a user's conversations.
+#[derive(Debug, Default)]
+struct Audience {
+    /// The users to notify.
+    users: BTreeSet<UserId>,
+    large_rooms: Vec<ConversationId>,
+    /// The last conversation of this part; `None` after the end.
+    last: Option<ConversationId>,
+}
+
+impl Audience {
+    fn page(state: &State, user: UserId, after: Bound<ConversationId>) -> Self {
+        let mut found = Self::default();
+        for listed in state.listed_after(user, after).take(PAGE) {
+            found.last = Some(listed.id());
+            match listed {
+                Listed::Direct(direct) => found.users.extend(&direct.row.members),
+                Listed::Room(own) if !own.member.role.is_present() => {}
+                Listed::Room(own) if own.room.shares_markers() => {
+                    found.users.extend(own.room.present().iter());
+                }
+                Listed::Room(own) => found.large_rooms.push(own.id()),
+            }
+        }
+        found.users.remove(&user);
+        found
+    }
+}
+
+/// Tells the sessions here that a user came online or went offline.
+pub(super) fn publish_user(ctx: &ServerContext, user: UserId, online: bool) {
+    let mut after = Bound::Unbounded;
+    loop {
+        let page = ctx.setup.state.read(|r| Audience::page(&r.state, user, after));
+        let users: Vec<UserId> = page.users.into_iter().collect();
+        ctx.hub.queue_presence(&users, |news| {
+            news.users.insert(user, online);
+        });
+        page.large_rooms.into_iter().for_each(|room| ctx.setup.presence.rooms().on_changed(room));
+        match page.last {
+            Some(last) => after = Bound::Excluded(last),
+            None => return,
+        }
+    }
+}
+
+/// The users who are told that a user is writing in a conversation: nobody in larger rooms, or if
+/// the user is not a member.
+#[must_use]
+pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId> {
+    let members: &[UserId] = match state.listed(user, conversation) {
+        Some(Listed::Direct(direct)) if direct.row.members.contains(&user) => &direct.row.members,
+        Some(Listed::Room(own)) if own.member.role.is_present() && own.room.shares_markers() => {
+            own.room.present()
+        }
+        _ => &[],
+    };
+    members.iter().copied().filter(|member| *member != user).collect()
+}
+
+/// Tells the sessions here that a user is writing.
+pub(super) fn publish_writer(ctx: &ServerContext, writer: Writer) {
+    let readers = ctx.setup.state.read(|r| readers(&r.state, writer));
+    ctx.hub.queue_presence(&readers, |news| {
+        news.writing.insert(writer);
+    });
+}
+
+/// Counts the online members of larger rooms, and tells them if the number has changed.
+pub(super) fn count_rooms(ctx: &ServerContext, now: Instant) {
+    let due = ctx.setup.presence.rooms().due(now);
+    for id in due {
+        let members = ctx.setup.state.read(|r| {
+            let room = r.state.room(id).filter(|room| !room.shares_markers())?;
+            Some(Arc::clone(room.present()))
+        });
+        let online = members.as_ref().map(|members| ctx.setup.presence.roster().count(members));
+        let is_news = ctx.setup.presence.rooms().set(id, online, now);
+        if let (true, Some(members), Some(online)) = (is_news, members, online) {
+            ctx.hub.queue_presence(&members, |news| {
+                news.rooms.insert(id, online);
+            });
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Decides whether a server is ready for clients, and what is wrong with it, in the reason codes
+//! that `status` shows. Pure.
+
+use rustchat_raft::types::StopReason;
+use rustchat_raft::{NodeStatus, Role, TimingSummary};
+use rustchat_report::reason::Reason;
+use rustchat_store::disk::{Disk, DiskRoom};
+use std::time::Duration;
+
+/// A server is up to date while at most this many committed entries are not applied.
+const BACKLOG: u64 = 1_000;
+/// A pending sync is slow from this duration on: half the shortest election timeout.
+const SLOW_SYNC: Duration = Duration::from_millis(375);
+/// A disk is slow if the 99th percentile of its syncs reaches this: a third of an election timeout.
+const SLOW_P99: Duration = Duration::from_millis(250);
+/// A disk is nearly full with less than this percentage free, and less than this many bytes.
+const LOW: (u64, u64) = (15, 10 << 30);
+
+/// Whether a server is ready, and why not.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Readiness {
+    /// Whether clients should be sent to the server.
+    pub ready: bool,
+    /// Everything that is wrong, including what does not keep the server from being ready.
+    pub reasons: Vec<Reason>,
+    /// The reasons as text for people.
+    pub why: String,
+}
+
+impl Readiness {
+    /// Judges a node by its status, its reason to stop, the state of its data disk and its sync
+    /// times.
+    #[must_use]
+    pub(super) fn of(
+        node: &NodeStatus,
+        stops: Option<&StopReason>,
+        disk: Option<(Disk, DiskRoom)>,
+        syncs: TimingSummary,
+    ) -> Self {
+        let mut found = blockers(node, stops);
+        let mut ready = found.is_empty();
+        if let Some((disk, room)) = disk {
+            let percent = disk.free * 100 / disk.total.max(1);
+            let free = format!("{percent} % of the data disk is free");
+            if room != DiskRoom::Enough {
+                ready = false;
+                let free = disk.free >> 20;
+                let kept = disk.reserve() >> 20;
+                let text =
+                    format!("only {free} MiB of the data disk are free, {kept} MiB are reserved");
+                found.push((Reason::DiskFull, text));
+            } else if percent < LOW.0 && disk.free < LOW.1 {
+                found.push((Reason::DiskLow, free));
+            }
+        }
+        found.extend(clocks(node));
+        if let Some(text) = slow(syncs) {
+            found.push((Reason::SlowDisk, text));
+        }
+        let (reasons, texts): (_, Vec<_>) = found.into_iter().unzip();
+        Self { ready, reasons, why: texts.join("; ") }
+    }
+
+    /// Adds a finding that leaves the server ready, before all other reasons.
+    #[must_use]
+    pub(super) fn with(mut self, finding: Option<(Reason, String)>) -> Self {
+        if let Some((reason, text)) = finding {
+            self.reasons.insert(0, reason);
+            self.why = if self.why.is_empty() { text } else { format!("{text}; {}", self.why) };
+        }
+        self
+    }
+}
+
+fn blockers(node: &NodeStatus, stops: Option<&StopReason>) -> Vec<(Reason, String)> {
+    let mut found = Vec::new();
+    if let Some(StopReason::Unavailable(text)) = stops {
+        found.push((Reason::StorageUnavailable, text.clone()));
+    }
+    if node.role == Role::Learner {
+        found.push((Reason::Learner, "this server is not a voter yet".to_owned()));
+    }
+    if node.leader.is_none() {
+        let live = node.live;
+        let voters = node.voters;
+        found.push((Reason::NoLeader, format!("no leader: {live} of {voters} servers are up")));
+    }
+    let behind = node.commit.saturating_sub(node.applied);
+    if behind > BACKLOG {
+        found.push((Reason::ApplyBacklog, format!("{behind} committed entries are not applied")));
+    }
+    if node.draining {
+        found.push((Reason::Draining, "this server is drained".to_owned()));
+    }
+    found
+}
+
+fn clocks(node: &NodeStatus) -> Vec<(Reason, String)> {
+    let mut found = Vec::new();
+    if let Some(off) = node.clock_off_s {
+        let by = span(off.unsigned_abs());
+        let way = if off > 0 { "ahead" } else { "behind" };
+        let text = format!("this machine's clock is {by} {way}; messages get the cluster's time");
+        found.push((Reason::ClockSkew, text));
+    }
+    if let Some(ahead) = node.log_ahead_s {
+        let text = format!("the last message's time is {} in the future", span(ahead));
+        found.push((Reason::LogAhead, text));
+    }
+    found
+}
+
+/// A duration in its largest sensible unit, such as `3 h`.
+#[must_use]
+pub(super) fn span(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7_200 => format!("{} min", seconds / 60),
+        7_200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+fn slow(syncs: TimingSummary) -> Option<String> {
+    let pending = syncs.pending.filter(|time| *time >= SLOW_SYNC);
+    if let Some(time) = pending {
+        return Some(format!("a disk sync has taken {} ms so far", time.as_millis()));
+    }
+    let p99 = syncs.p99.filter(|time| *time >= SLOW_P99)?;
+    Some(format!("a disk sync takes up to {} ms", p99.as_millis()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_reason_has_a_code_and_a_text() {
+        let fast = TimingSummary::default();
+        let slow = |p99, pending| TimingSummary { p99, pending };
+        let well = NodeStatus { role: Role::Follower, leader: Some(2), ..NodeStatus::default() };
+        let all_is_well = Readiness { ready: true, ..Readiness::default() };
+        let disk = |free: u64| {
+            let disk = Disk { free: free << 20, total: 1000 << 20 };
+            Some((disk, disk.room(DiskRoom::Enough)))
+        };
+        let large = Some((Disk { free: 50 << 30, total: 1000 << 30 }, DiskRoom::Enough));
+        assert_eq!(Readiness::of(&well, None, large, fast), all_is_well);
+        assert_eq!(Readiness::of(&well, None, disk(500), fast), all_is_well);
+        let gone = StopReason::Unavailable("the database cannot be reached: refused".into());
+        let readiness = Readiness::of(&well, Some(&gone), None, fast);
+        assert_eq!((readiness.ready, readiness.why), (false, gone.to_string()));
+        assert_eq!(readiness.reasons, [Reason::StorageUnavailable]);
+        let ms = |ms| Some(Duration::from_millis(ms));
+        let cases = [
+            (NodeStatus { role: Role::Learner, ..well.clone() }, fast, 500, Reason::Learner, false),
+            (NodeStatus { leader: None, ..well.clone() }, fast, 500, Reason::NoLeader, false),
+            (NodeStatus { commit: 1001, ..well.clone() }, fast, 500, Reason::ApplyBacklog, false),
+            (NodeStatus { draining: true, ..well.clone() }, fast, 500, Reason::Draining, false),
+            (
+                NodeStatus { clock_off_s: Some(-90), ..well.clone() },
+                fast,
+                500,
+                Reason::ClockSkew,
+                true,
+            ),
+            (
+                NodeStatus { log_ahead_s: Some(9000), ..well.clone() },
+                fast,
+                500,
+                Reason::LogAhead,
+                true,
+            ),
+            (well.clone(), fast, 9, Reason::DiskFull, false),
+            (well.clone(), fast, 149, Reason::DiskLow, true),
+            (well.clone(), slow(ms(260), None), 500, Reason::SlowDisk, true),
+            (well.clone(), slow(ms(1), ms(400)), 500, Reason::SlowDisk, true),
+        ];
+        for (node, syncs, free, reason, ready) in cases {
+            let readiness = Readiness::of(&node, Some(&StopReason::Shutdown), disk(free), syncs);
+            assert_eq!((readiness.reasons, readiness.ready), (vec![reason], ready));
+            assert!(!readiness.why.is_empty());
+        }
+    }
+}

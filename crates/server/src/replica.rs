@@ -1,0 +1,465 @@
+//! The chat as Raft's state machine: decodes committed entries, applies them, commits the result to
+//! the store and then informs the hub. The only writer of the state.
+
+mod poison;
+pub(super) mod quarantine;
+
+use super::history::{RecentSends, push_subjects};
+use super::hub::{Audience, Hub, Posted, SessionEvent};
+use super::integrity::{Integrity, digest};
+use async_trait::async_trait;
+use bytes::Bytes;
+use rustchat_chat::changes::Applied;
+use rustchat_chat::command::Command;
+use rustchat_chat::event::Event;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::message::Run;
+use rustchat_chat::shards::Slots;
+use rustchat_chat::state::State;
+use rustchat_chat::visibility::Visibility;
+use rustchat_chat::write::Write;
+use rustchat_net::tls::NodeKeys;
+use rustchat_raft::{Committed, Machine};
+use rustchat_store::record::{Checkpoint, Row, Table};
+use rustchat_store::{Store, StoreError, format, shards};
+use rustchat_wire::message::ServerMsg;
+use rustchat_wire::{client, log, stored};
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Instant;
+use tokio::sync::{mpsc, watch};
+
+/// The state and the last entry it includes.
+#[derive(Clone, Debug, Default)]
+pub struct AppliedState {
+    pub state: State,
+    /// Index of the last entry applied.
+    pub applied: u64,
+}
+
+/// Read access to the state. Reads must be short: apply waits for them.
+#[derive(Clone, Debug, Default)]
+pub struct StateReader {
+    inner: Arc<RwLock<AppliedState>>,
+    /// Counts changes that concern other clusters.
+    linked: Arc<watch::Sender<u64>>,
+    integrity: Arc<Integrity>,
+    recent_sends: Arc<RecentSends>,
+}
+
+impl StateReader {
+    /// A reader of a state that no longer changes.
+    #[must_use]
+    pub fn fixed(state: State, applied: u64) -> Self {
+        let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
+        Self { inner, ..Self::default() }
+    }
+
+    pub fn read<R>(&self, look: impl FnOnce(&AppliedState) -> R) -> R {
+        look(&self.inner.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// The cluster's ID and generation, once it is founded.
+    #[must_use]
+    pub fn identity(&self) -> Option<(ClusterId, u64)> {
+        self.read(|r| {
+            let meta = r.state.meta();
+            (meta.cluster != ClusterId::default()).then_some((meta.cluster, meta.generation))
+        })
+    }
+
+    /// Changes after an entry that concerns another cluster is in the store.
+    #[must_use]
+    pub fn linked(&self) -> watch::Receiver<u64> {
+        self.linked.subscribe()
+    }
+
+    pub(super) fn integrity(&self) -> &Integrity {
+        &self.integrity
+    }
+
+    pub(super) fn recent_sends(&self) -> &RecentSends {
+        &self.recent_sends
+    }
+
+    pub(super) fn write<R>(&self, change: impl FnOnce(&mut AppliedState) -> R) -> R {
+        change(&mut self.inner.write().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+/// The machine that a node applies its log to.
+pub struct Replica {
+    reader: StateReader,
+    store: Arc<dyn Store>,
+    hub: Hub,
+    checkpoint: Checkpoint,
+    cluster_name: String,
+    /// A lower bound for the current time, in milliseconds of Unix time; 0: unknown.
+    past_ms: u64,
+    /// The cluster's ID, if this server founds it.
+    founding: ClusterId,
+    first_items: Vec<Bytes>,
+    /// Apply times of batches of entries.
+    times: metrics::Histogram,
+    cases: Option<mpsc::Sender<quarantine::PoisonCase>>,
+}
+
+impl Replica {
+    /// Loads the state from the store.
+    ///
+    /// # Errors
+    /// The store cannot be read, or was written by a newer program.
+    pub async fn load(
+        store: Arc<dyn Store>,
+        hub: Hub,
+        cluster_name: String,
+    ) -> Result<(Self, StateReader), StoreError> {
+        let reader = StateReader::default();
+        let checkpoint = Checkpoint::default();
+        let times = metrics::histogram!("rustchat_raft_apply_duration_seconds");
+        let mut replica = Self {
+            reader: reader.clone(),
+            store,
+            hub,
+            checkpoint,
+            cluster_name,
+            past_ms: 0,
+            founding: ClusterId(rand::random()),
+            first_items: Vec::new(),
+            times,
+            cases: None,
+        };
+        replica.reload().await?;
+        Ok((replica, reader))
+    }
+
+    /// Sets the cluster's ID, if this server founds it.
+    pub(crate) fn set_founding_id(&mut self, cluster: ClusterId) {
+        self.founding = cluster;
+    }
+
+    /// Sets the commands that follow the founding, if this server founds the cluster.
+    pub(crate) fn set_first_commands(&mut self, commands: &[Command]) {
+        self.first_items = commands.iter().map(log::encode_command).collect();
+    }
+
+    /// Uses the creation time of the server's keys as a lower bound for the current time: the
+    /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
+    #[must_use]
+    pub(crate) fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
+        let past_ms = keys.map_or(0, |keys| keys.made_ms());
+        Self { past_ms, ..self }
+    }
+
+    /// Applies one entry to the state. Nothing is written or published yet.
+    fn step(&mut self, entry: &Committed) -> Result<AppliedEntry, StoreError> {
+        let index = entry.id.index;
+        let commands = decode(index, &entry.items, &self.reader.integrity)?;
+        let mut notes = Vec::new();
+        let mut linked = false;
+        let raft_id = self.store.identity().raft_id;
+        let (mut writes, kept) = self.reader.write(|r| {
+            r.applied = index;
+            // Raft's own entries change nothing, not even the time.
+            let applied = if commands.is_empty() {
+                Applied::default()
+            } else {
+                r.state.apply(entry.at_ms, &commands)
+            };
+            linked = applied.events.iter().any(|event| matches!(event, Event::Linked { .. }));
+            audiences(&r.state, applied.events, &mut notes);
+            (applied.writes, r.state.shards().kept_by(raft_id))
+        });
+        let mut rows: Vec<Row> =
+            writes.iter().flat_map(|write| stored::rows(index, write)).collect();
+        let pushes = rows.iter().filter(|row| row.table == Table::History);
+        let pushes = pushes.filter_map(|row| {
+            let (conversation, _) = stored::parse_history_key(&row.key).ok()?;
+            Some((conversation, client::encode_push(&row.value)))
+        });
+        attach_pushes(&mut notes, &pushes.collect());
+        let with_subjects = with_subjects(&writes);
+        self.checkpoint.applied = Some(entry.id);
+        self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);
+        if let Some(membership) = &entry.membership {
+            self.checkpoint.membership = membership.clone();
+            self.checkpoint.membership_id = Some(entry.id);
+        }
+        if kept != Slots::ALL {
+            self.reader.recent_sends.note(&writes);
+        }
+        // Filtered after hashing, because the hash must be the same on all servers.
+        shards::keep(kept, &mut writes, &mut rows);
+        Ok(AppliedEntry { index, writes, rows, notes, with_subjects, linked })
+    }
+
+    /// Hides the edits and reactions that nobody may see in the pushes of a committed entry, and
+    /// notes who may see the others. Done once here, so that a reaction costs no read per member.
+    async fn redact_pushes(
+        &self,
+        index: u64,
+        notes: &mut [(Audience, SessionEvent)],
+        mut with_subjects: BTreeMap<ConversationId, Vec<Run>>,
+    ) {
+        for (_, note) in notes {
+            let SessionEvent::Posted(posted) = note else { continue };
+            let Some(mut runs) = with_subjects.remove(&posted.conversation) else { continue };
+            let recent = self.reader.recent_sends();
+            let subjects = push_subjects(&*self.store, recent, posted.conversation, &runs).await;
+            let Some(subjects) = subjects else {
+                posted.push = None;
+                continue;
+            };
+            posted.oldest_subject = subjects.values().min().copied();
+            if Visibility::All.redact(&mut runs, &subjects) {
+                posted.push = Some(client::encode_server(&ServerMsg::Push { runs, index }));
+            }
+        }
+    }
+}
+
+/// The result of applying an entry.
+struct AppliedEntry {
+    index: u64,
+    writes: Vec<Write>,
+    rows: Vec<Row>,
+    notes: Vec<(Audience, SessionEvent)>,
+    /// The new messages of the conversations that got an edit or a reaction.
+    with_subjects: BTreeMap<ConversationId, Vec<Run>>,
+    /// The entry concerns another cluster.
+    linked: bool,
+}
+
+#[async_trait]
+impl Machine for Replica {
+    async fn apply(&mut self, entries: Vec<Committed>) -> Result<(), StoreError> {
+        let begin = Instant::now();
+        let integrity = Arc::clone(&self.reader.integrity);
+        for entry in &entries {
+            let mut step = match integrity.guard(entry.id.index, || self.step(entry)) {
+                Ok(step) => step,
+                Err(error) => {
+                    let rest = Box::pin(self.without_poison(entry, error)).await?;
+                    integrity.guard(entry.id.index, || self.step(&rest))?
+                }
+            };
+            self.store.commit(self.checkpoint.clone(), step.writes, step.rows).await?;
+            if !step.with_subjects.is_empty() {
+                Box::pin(self.redact_pushes(step.index, &mut step.notes, step.with_subjects)).await;
+            }
+            self.hub.publish(step.index, step.notes);
+            if digest::is_marked(&entry.items) {
+                digest::capture(&self.reader, &*self.store, self.checkpoint.hash).await;
+            }
+            if step.linked {
+                self.reader.linked.send_modify(|count| *count += 1);
+            }
+        }
+        self.times.record(begin.elapsed().as_secs_f64());
+        Ok(())
+    }
+
+    fn checkpoint(&self) -> Checkpoint {
+        self.checkpoint.clone()
+    }
+
+    fn state_rows(&self) -> Vec<Row> {
+        let index = self.checkpoint.applied.map_or(0, |id| id.index);
+        self.reader.read(|r| r.state.rows().flat_map(|w| stored::rows(index, &w)).collect())
+    }
+
+    async fn reload(&mut self) -> Result<(), StoreError> {
+        let mut state = State::default();
+        for row in self.store.load().await? {
+            state.load(row);
+        }
+        format::check(state.meta().format)?;
+        self.checkpoint = self.store.checkpoint();
+        let applied = self.checkpoint.applied.map_or(0, |id| id.index);
+        self.reader.write(|r| *r = AppliedState { state, applied });
+        self.hub.mark_all_behind();
+        self.reader.linked.send_modify(|count| *count += 1);
+        Ok(())
+    }
+
+    fn founding_item(&self) -> Bytes {
+        let cluster = self.founding;
+        let name = self.cluster_name.clone();
+        log::encode_command(&Command::InitCluster { cluster, name })
+    }
+
+    fn first_items(&self) -> Vec<Bytes> {
+        self.first_items.clone()
+    }
+
+    fn format_item(&self, format: u32) -> Bytes {
+        log::encode_command(&Command::SetFormat(format))
+    }
+
+    fn format(&self) -> u32 {
+        self.reader.read(|r| r.state.meta().format)
+    }
+
+    fn identity(&self) -> Option<(ClusterId, u64)> {
+        self.reader.identity()
+    }
+
+    fn time_ms(&self) -> u64 {
+        match self.reader.read(|r| r.state.meta().last_at_ms) {
+            0 => self.past_ms,
+            last_ms => last_ms,
+        }
+    }
+}
+
+fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Command>, StoreError> {
+    let commands = items.iter().map(|item| format::decode_command(index, item.clone()));
+    let commands: Vec<Command> =
+        commands.collect::<Result<_, _>>().map_err(|error| integrity.poisoned(error))?;
+    format::check_entry(index, &commands)?;
+    Ok(commands)
+}
+
+/// Determines who gets which event. The pushes are filled in later.
+fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, SessionEvent)>) {
+    let members = |conversation: ConversationId| {
+        Audience::Users(match state.room(conversation) {
+            Some(room) => Arc::clone(room.present()),
+            None => {
+                let direct = state.conversation(conversation);
+                Arc::new(direct.map_or_else(Vec::new, |direct| direct.row.members.clone()))
+            }
+        })
+    };
+    // In large rooms only the users themselves are told of their markers and roles.
+    let concerned = |conversation: ConversationId, user: UserId| match state.room(conversation) {
+        Some(room) if !room.shares_markers() => Audience::Users(Arc::new(vec![user])),
+        Some(room) if !room.role(user).is_present() => {
+            let mut users = room.present().as_ref().clone();
+            users.push(user);
+            users.sort_unstable();
+            Audience::Users(Arc::new(users))
+        }
+        _ => members(conversation),
+    };
+    for event in events {
+        let audience = match &event {
+            Event::Founded | Event::Linked { .. } => continue,
+            Event::Attached { device, epoch, .. } => Audience::Attached(*device, *epoch),
+            Event::DeviceRefused { device, .. } => Audience::LoggingIn(*device),
+            Event::Revoked { device, epoch } => Audience::Revoked(*device, *epoch),
+            Event::ReadTime { user, .. } => Audience::Users(Arc::new(vec![*user])),
+            Event::Renamed { user } => {
+                let members = state.conversations_of(*user).flat_map(|direct| &direct.row.members);
+                let mut others: Vec<_> = members.copied().filter(|other| other != user).collect();
+                others.sort_unstable();
+                Audience::Users(Arc::new(others))
+            }
+            Event::Changed { device, .. }
+            | Event::Outcome { device, .. }
+            | Event::Repeated { device, .. }
+            | Event::Unplaced { device, .. }
+            | Event::Expected { device, .. } => Audience::Device(*device),
+            Event::Opened { conversation }
+            | Event::Posted { conversation, .. }
+            | Event::RoomChanged { room: conversation } => members(*conversation),
+            Event::Marked { conversation, user, .. }
+            | Event::RoleChanged { room: conversation, user } => concerned(*conversation, *user),
+        };
+        let note = match event {
+            Event::Posted { conversation, runs } => SessionEvent::Posted(Posted {
+                conversation,
+                first_seq: runs.first().map_or(0, |run| run.first_seq),
+                last_seq: runs.last().map_or(0, Run::last_seq),
+                // In a copy of a room, the client learns the seqs of its own messages from the
+                // push.
+                only: only_device(runs.iter().map(|run| run.device))
+                    .filter(|_| !state.is_copy(conversation)),
+                push: None,
+                oldest_subject: None,
+            }),
+            event => SessionEvent::Event(event),
+        };
+        notes.push((audience, note));
+    }
+}
+
+fn only_device(mut devices: impl Iterator<Item = DeviceId>) -> Option<DeviceId> {
+    let first = devices.next()?;
+    devices.all(|device| device == first).then_some(first)
+}
+
+fn with_subjects(writes: &[Write]) -> BTreeMap<ConversationId, Vec<Run>> {
+    let changed = writes.iter().filter_map(|write| match write {
+        Write::History { conversation, runs } if runs.iter().any(Run::has_subjects) => {
+            Some((*conversation, runs.clone()))
+        }
+        _ => None,
+    });
+    changed.collect()
+}
+
+fn attach_pushes(notes: &mut [(Audience, SessionEvent)], pushes: &BTreeMap<ConversationId, Bytes>) {
+    for (_, note) in notes {
+        if let SessionEvent::Posted(posted) = note {
+            posted.push = pushes.get(&posted.conversation).cloned();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::scripts;
+    use rustchat_store::memory::Memory;
+    use rustchat_store::record::LogId;
+
+    fn entry(index: u64, at_ms: u64, items: Vec<Bytes>) -> Committed {
+        Committed { id: LogId { term: 1, index }, at_ms, items, membership: None }
+    }
+
+    async fn replica(store: &Arc<dyn Store>) -> (Replica, StateReader) {
+        let name = "west".to_owned();
+        Replica::load(Arc::clone(store), Hub::default(), name).await.unwrap()
+    }
+
+    #[test]
+    fn a_replica_that_starts_again_is_where_it_was() {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        scripts::seeds(100, |rng| {
+            let log = scripts::log(rng, 30);
+            runtime.block_on(async {
+                let store: Arc<dyn Store> = Arc::new(Memory::new(1));
+                let (mut one, state) = replica(&store).await;
+                for (index, (at_ms, commands)) in (1..).zip(&log) {
+                    let items = commands.iter().map(log::encode_command).collect();
+                    one.apply(vec![entry(index, *at_ms, items)]).await.unwrap();
+                }
+                let (two, again) = replica(&store).await;
+                assert_eq!(two.checkpoint(), one.checkpoint());
+                assert_eq!(two.state_rows(), one.state_rows());
+                state.read(|a| {
+                    again.read(|b| assert_eq!((&a.state, a.applied), (&b.state, b.applied)))
+                });
+            });
+        });
+    }
+
+    #[tokio::test]
+    async fn an_item_that_cannot_be_read_stops_the_replica_and_changes_nothing() {
+        let store: Arc<dyn Store> = Arc::new(Memory::new(1));
+        let (mut replica, state) = replica(&store).await;
+        let found = replica.founding_item();
+        replica.apply(vec![entry(1, 1, vec![found])]).await.unwrap();
+        let before = (replica.checkpoint(), replica.state_rows());
+        // A field of a newer command, a broken one, none at all, and a newer format.
+        let newer = log::encode_command(&Command::SetFormat(u32::MAX));
+        for bad in [&[0xba, 0x06, 0x00][..], &[0x0a, 0xff], &[], &newer[..]] {
+            let stopped = replica.apply(vec![entry(2, 2, vec![Bytes::copy_from_slice(bad)])]).await;
+            let is_damage = matches!(stopped, Err(StoreError::Corrupt(_)));
+            assert!(stopped.is_err() && is_damage == (bad == [0x0a, 0xff]), "{bad:?}: {stopped:?}");
+            assert_eq!((replica.checkpoint(), replica.state_rows()), before);
+            assert_eq!(state.read(|r| r.applied), 1);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Agrees with the other servers to leave out the commands of an entry that none can apply. The log
+//! cannot carry that decision, since apply is blocked at the entry. So the servers compare the
+//! hashes that they would have after it.
+
+use crate::context::ServerContext;
+use futures::future::join_all;
+use rustchat_raft::types::EventKind;
+use rustchat_raft::{PeerRequest, Topic};
+use rustchat_wire::peer::quarantine::{EntryResult, decode_question, encode_question};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{mpsc, oneshot, watch};
+
+/// A majority waits this long for the other voters: one that runs another version may be able to
+/// apply the entry.
+const GRACE: Duration = Duration::from_secs(10);
+/// For this long after a quarantine, only connected voters are waited for, because clients repeat
+/// the failing commands.
+const REPEATS: Duration = Duration::from_secs(60);
+const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// A poison entry at which apply waits for the other servers' agreement.
+pub(crate) struct PoisonCase {
+    pub(super) index: u64,
+    /// The rolling hash after the entry without the commands that fail.
+    pub(super) hash: [u8; 32],
+    /// Raft IDs; two sets while the membership changes.
+    pub(super) voters: Vec<Vec<u64>>,
+    pub(super) left_out: BTreeSet<String>,
+    /// Dropped if the server must stop instead.
+    pub(super) agreed: oneshot::Sender<()>,
+}
+
+/// Index and hash of the last case.
+type Proposal = watch::Sender<Option<(u64, [u8; 32])>>;
+
+/// Decides this server's cases and answers for those of others, until the server stops.
+pub async fn run(ctx: Arc<ServerContext>, cases: mpsc::Receiver<PoisonCase>) {
+    let proposal = Proposal::default();
+    let mut requests = ctx.node.requests(Topic::Quarantine);
+    let answers = async {
+        while let Some(request) = requests.recv().await {
+            answer(&ctx, &proposal, request).await;
+        }
+    };
+    let both = async { tokio::join!(answers, decide(&ctx, &proposal, cases)) };
+    ctx.stop.run_until_cancelled(both).await;
+}
+
+async fn answer(ctx: &ServerContext, proposal: &Proposal, request: PeerRequest) {
+    let Ok(index) = decode_question(request.payload.clone()) else { return };
+    let result = if ctx.store.checkpoint().applied.is_some_and(|id| id.index >= index) {
+        ctx.store.hash_at(index).await.ok().flatten().map(EntryResult::Applied)
+    } else {
+        proposal
+            .borrow()
+            .filter(|(at, _)| *at == index)
+            .map(|(_, hash)| EntryResult::Proposed(hash))
+    };
+    request.answer(result.unwrap_or(EntryResult::Unknown).encode());
+}
+
+async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Receiver<PoisonCase>) {
+    let count = metrics::counter!("rustchat_raft_poison_entries_total");
+    let mut last: Option<Instant> = None;
+    while let Some(case) = cases.recv().await {
+        let index = case.index;
+        tracing::warn!(index, "an entry cannot be applied: asking the other servers");
+        proposal.send_replace(Some((index, case.hash)));
+        let is_repeat = last.is_some_and(|last| last.elapsed() < REPEATS);
+        if !agree(ctx, &case, is_repeat).await {
+            tracing::error!(index, "another server has applied the entry: install its version");
+            proposal.send_replace(None);
+            continue;
+        }
+        if case.agreed.send(()).is_err() {
+            return;
+        }
+        last = Some(Instant::now());
+        count.increment(1);
+        let left_out = Vec::from_iter(case.left_out).join(", ");
+        let text = format!("entry {index} of the log is quarantined, left out: {left_out}");
+        tracing::error!(event = "raft.quarantine", index, "{text}");
+        if !is_repeat {
+            ctx.node.note(EventKind::Storage, false, text);
+        }
+        // A program without the bug must not find the entry: it would apply all of it.
+        ctx.node.discard_log(index);
+    }
+}
+
+/// Asks until the answers suffice. Returns whether the commands may be left out.
+async fn agree(ctx: &ServerContext, case: &PoisonCase, is_repeat: bool) -> bool {
+    let begin = Instant::now();
+    loop {
+        let connected = ctx.node.request_peers();
+        let asked = connected.clone().into_iter().map(|(node_id, raft_id)| async move {
+            let question = encode_question(case.index);
+            let answer = ctx.node.ask(node_id, Topic::Quarantine, question, ASK_TIMEOUT).await;
+            Some((raft_id, EntryResult::decode(answer.ok()?).ok()?))
+        });
+        let mut results: BTreeMap<_, _> = join_all(asked).await.into_iter().flatten().collect();
+        results.insert(ctx.node.raft_id(), EntryResult::Proposed(case.hash));
+        let is_connected = |id| connected.iter().any(|(_, raft_id)| *raft_id == id);
+        let is_awaited = |id| begin.elapsed() < GRACE && (!is_repeat || is_connected(id));
+        if let Some(agreed) = verdict(case.hash, &case.voters, &results, is_awaited) {
+            return agreed;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// `None` while too few servers have a result.
+fn verdict(
+    hash: [u8; 32],
+    voters: &[Vec<u64>],
+    results: &BTreeMap<u64, EntryResult>,
+    is_awaited: impl Fn(u64) -> bool,
+) -> Option<bool> {
+    if results.values().any(|result| matches!(result, EntryResult::Applied(_))) {
+        return Some(results.values().any(|result| *result == EntryResult::Applied(hash)));
+    }
+    let agrees = |id: &u64| results.get(id) == Some(&EntryResult::Proposed(hash));
+    let suffice = |voters: &Vec<u64>| {
+        voters.iter().filter(|id| agrees(id)).count() > voters.len() / 2
+            && voters.iter().all(|id| agrees(id) || !is_awaited(*id))
+    };
+    voters.iter().all(suffice).then_some(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use EntryResult::{Applied, Proposed, Unknown};
+
+    #[test]
+    fn a_majority_decides_unless_a_server_has_applied_the_entry() {
+        let own = [1; 32];
+        let other = [2; 32];
+        for (second, third, at_once, later) in [
+            (Proposed(own), Proposed(own), Some(true), Some(true)),
+            (Proposed(own), Unknown, None, Some(true)),
+            (Proposed(other), Unknown, None, None),
+            (Applied(own), Unknown, Some(true), Some(true)),
+            (Proposed(own), Applied(other), Some(false), Some(false)),
+        ] {
+            let sent = [Proposed(own), second, third].map(|one| EntryResult::decode(one.encode()));
+            let results = (1..).zip(sent.map(Result::unwrap)).collect();
+            let found = [true, false].map(|all| verdict(own, &[vec![1, 2, 3]], &results, |_| all));
+            assert_eq!(found, [at_once, later], "{results:?}");
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! Retention and quotas on a server. The leader proposes cuts and corrects the counts; every server
+//! then removes the messages from its own store.
+
+mod cuts;
+mod leader;
+mod pages;
+mod recount;
+mod removal;
+mod scrub;
+mod sizes;
+#[cfg(test)]
+mod tests;
+
+pub(super) use cuts::{Limits, Planner};
+pub(super) use scrub::scrub;
+
+use super::context::ServerContext;
+use rustchat_chat::space::Retention;
+use rustchat_chat::state::{ADMIN_FORMAT, State};
+use rustchat_os::clock::now_ms;
+use rustchat_wire::space_status::SpaceStatus;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+/// How often the state is checked for work.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Conversations, and devices, in one command: it has to fit into a log entry.
+const ROWS_PER_COMMAND: usize = 256;
+
+/// Runs until the server stops.
+pub(super) async fn run(ctx: Arc<ServerContext>) {
+    let error = tokio::select! {
+        biased;
+        () = ctx.stop.cancelled() => return,
+        () = leader::run(&ctx) => return,
+        () = scrub::daily(&ctx) => return,
+        error = removal::run(&ctx) => error,
+    };
+    ctx.node.stop_for_store(error);
+}
+
+/// `None` until all servers are upgraded, since nothing is counted before.
+pub fn status(ctx: &ServerContext) -> Option<SpaceStatus> {
+    let removal_lag_s = match ctx.store.upkeep().behind_since_ms.load(Ordering::Relaxed) {
+        0 => 0,
+        since_ms => now_ms().saturating_sub(since_ms) / 1000 + 1,
+    };
+    ctx.setup.state.read(|r| {
+        let is_counted = r.state.meta().format >= ADMIN_FORMAT;
+        is_counted.then(|| SpaceStatus { removal_lag_s, ..status_of(&r.state) })
+    })
+}
+
+fn status_of(state: &State) -> SpaceStatus {
+    let space = state.meta().space;
+    let mut status = SpaceStatus {
+        bytes: space.bytes,
+        max_bytes: space.retention.max_bytes,
+        max_age_s: space.retention.max_age_s,
+        removed: space.removed,
+        quota: space.quota,
+        ..SpaceStatus::default()
+    };
+    if space.settings > 0 {
+        let rooms = state.histories().filter(|(.., own)| own.retention != Retention::default());
+        status.rooms_with_retention = rooms.count() as u64;
+        let usage = state.usage().filter_map(|(_, bytes, quota)| Some((bytes, quota?)));
+        let near = usage.filter(|(bytes, quota)| *bytes >= quota - quota / 10);
+        status.users_near_quota = near.count() as u64;
+    }
+    status
+}

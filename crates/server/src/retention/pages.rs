@@ -1,0 +1,64 @@
+//! Reads the cluster's messages for cuts and counts.
+
+use crate::history::{History, HistoryError};
+use async_trait::async_trait;
+use bytes::Bytes;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_store::StoreError;
+use rustchat_wire::{client, stored};
+
+#[async_trait]
+pub(crate) trait Pages: Sync {
+    /// See [`History::page`].
+    async fn values(
+        &self,
+        id: ConversationId,
+        seqs: (u64, u64),
+        max_bytes: usize,
+    ) -> Result<Vec<(u64, Bytes)>, HistoryError>;
+}
+
+#[async_trait]
+impl Pages for History {
+    async fn values(
+        &self,
+        id: ConversationId,
+        (from, to): (u64, u64),
+        max_bytes: usize,
+    ) -> Result<Vec<(u64, Bytes)>, HistoryError> {
+        self.page(id, from, to, max_bytes).await
+    }
+}
+
+/// The first messages of `from..=to`, about `max_bytes` of them.
+pub(super) async fn read(
+    history: &dyn Pages,
+    id: ConversationId,
+    (from, to): (u64, u64),
+    max_bytes: usize,
+) -> Result<Vec<Run>, HistoryError> {
+    let mut all = Vec::new();
+    for (_, value) in history.values(id, (from, to), max_bytes).await? {
+        let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
+        let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
+        all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
+    }
+    Ok(all)
+}
+
+/// Visits every message of `from..=to`, or fails.
+pub(super) async fn visit(
+    history: &dyn Pages,
+    id: ConversationId,
+    (mut from, to): (u64, u64),
+    mut on_run: impl FnMut(&Run) + Send,
+) -> Result<(), HistoryError> {
+    while from <= to {
+        let runs = read(history, id, (from, to), limits::PAGE_BYTES).await?;
+        from = runs.last().ok_or(HistoryError::NoHolder)?.last_seq() + 1;
+        runs.iter().for_each(&mut on_run);
+    }
+    Ok(())
+}

@@ -1,0 +1,113 @@
+//! Removes what retention has cut off from this server's store and log, and frees its space.
+
+use super::POLL_INTERVAL;
+use crate::context::ServerContext;
+use rustchat_os::clock::now_ms;
+use rustchat_store::{Recheck, Removals, StoreError, Sweeper};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// Freeing space rewrites the whole history, so the next time waits this many times as long as it
+/// took, but at most a day.
+const RECLAIM_PAUSE: u32 = 200;
+const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
+/// When to try again if the disk or the database was too full or too slow.
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Runs until the store fails.
+pub(super) async fn run(ctx: &ServerContext) -> StoreError {
+    let mut remover = Remover {
+        ctx,
+        sweeper: Sweeper::default(),
+        recheck: Recheck::default(),
+        removed: 0,
+        has_garbage: false,
+        reclaim_at: Instant::now(),
+    };
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        match remover.sweep().await {
+            Ok(()) => {}
+            Err(error) if error.is_temporary() => {
+                tracing::warn!(%error, "removed messages stay in the store for now");
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            }
+            Err(error) => return error,
+        }
+        if let Err(error) = remover.reclaim().await {
+            return error;
+        }
+    }
+}
+
+struct Remover<'a> {
+    ctx: &'a ServerContext,
+    sweeper: Sweeper,
+    recheck: Recheck,
+    /// The state's count of removed messages at the last complete sweep.
+    removed: u64,
+    has_garbage: bool,
+    reclaim_at: Instant,
+}
+
+impl Remover<'_> {
+    async fn sweep(&mut self) -> Result<(), StoreError> {
+        let ctx = self.ctx;
+        let store = &*self.ctx.store;
+        let removed = ctx.setup.state.read(|r| r.state.meta().space.removed);
+        let began = Instant::now();
+        let behind = &store.upkeep().behind_since_ms;
+        if removed == 0 {
+            return Ok(());
+        } else if removed != self.removed || self.sweeper.is_outdated(store) {
+            self.removed = 0;
+            if behind.load(Ordering::Relaxed) == 0 {
+                behind.store(now_ms(), Ordering::Relaxed);
+            }
+        } else if self.recheck.is_due(store) {
+            self.sweeper.restart();
+        } else {
+            return Ok(());
+        }
+        let is_recheck = self.removed > 0;
+        let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));
+        if ctx.node.wait_applied(applied, POLL_INTERVAL).await
+            && self.sweeper.sweep(store, &removals).await?
+        {
+            self.removed = removed;
+            behind.store(0, Ordering::Relaxed);
+            tracing::debug!(
+                event = "retention.swept",
+                removed,
+                "the store has no removed messages"
+            );
+        }
+        if is_recheck {
+            self.recheck.done(began);
+        }
+        if let Some(index) = self.sweeper.last_entry.take() {
+            ctx.node.discard_log(index);
+            self.has_garbage = true;
+        }
+        Ok(())
+    }
+
+    async fn reclaim(&mut self) -> Result<(), StoreError> {
+        let begin = Instant::now();
+        if !self.has_garbage || begin < self.reclaim_at {
+            return Ok(());
+        }
+        self.has_garbage = !self.ctx.store.reclaim().await?;
+        let pause = if self.has_garbage {
+            tracing::warn!(
+                "the disk is too full or too slow to rewrite the history without the removed \
+                 messages: free some space"
+            );
+            RETRY_INTERVAL
+        } else {
+            (begin.elapsed() * RECLAIM_PAUSE).min(LONGEST_PAUSE)
+        };
+        self.reclaim_at = Instant::now() + pause;
+        Ok(())
+    }
+}

@@ -1,0 +1,84 @@
+//! Rewrites this server's files, so that deleted and removed text is not left in any of them.
+
+use super::POLL_INTERVAL;
+use crate::context::ServerContext;
+use rustchat_store::{Removals, StoreError, Sweeper};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+const HOUR: Duration = Duration::from_secs(3600);
+/// Time between scrubs. Long, because each one rewrites the whole history.
+const INTERVAL: Duration = Duration::from_secs(24 * 3600);
+/// The log is purged at most once a minute, and may need two rounds.
+const PURGE_TIME: Duration = Duration::from_secs(150);
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ScrubError {
+    #[error("the disk is too full to rewrite the files: free twice their size and 128 MB")]
+    DiskFull,
+    #[error("a backup or a snapshot is reading the history: try again after it")]
+    Pinned,
+    #[error("the log is not purged yet, since a server is behind or down: see `rustchat status`")]
+    LogNeeded,
+    #[error("{0}")]
+    Store(String),
+}
+
+/// Scrubs daily if anything was deleted, and soon after a start, when that is not known.
+pub(super) async fn daily(ctx: &ServerContext) {
+    // The servers of a cluster should not all rewrite their files at once.
+    let mut pause = HOUR.mul_f64(1.0 + rand::random::<f64>());
+    let mut scrubbed = (0, 0);
+    loop {
+        sleep(std::mem::replace(&mut pause, INTERVAL)).await;
+        // Cuts raise the version, and so does each count that lowers the deletions.
+        let space = ctx.setup.state.read(|r| r.state.meta().space);
+        if scrubbed == (space.version, space.deletions) {
+            continue;
+        }
+        match scrub(ctx).await {
+            Ok(()) => scrubbed = (space.version, space.deletions),
+            Err(error) => {
+                tracing::warn!(%error, "removed text may still be in this server's files");
+                // A pending log purge completes without another scrub.
+                pause = if matches!(error, ScrubError::LogNeeded) { INTERVAL } else { HOUR };
+            }
+        }
+    }
+}
+
+/// Returns once no file has text that was deleted or cut off before the call.
+pub(crate) async fn scrub(ctx: &ServerContext) -> Result<(), ScrubError> {
+    let failed = |error: StoreError| {
+        let text = error.to_string();
+        if !error.is_temporary() {
+            ctx.node.stop_for_store(error);
+        }
+        ScrubError::Store(text)
+    };
+    let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));
+    if !ctx.node.wait_applied(applied, PURGE_TIME).await {
+        return Err(ScrubError::LogNeeded);
+    }
+    let mut sweeper = Sweeper::default();
+    let end = Instant::now() + PURGE_TIME;
+    while !sweeper.sweep(&*ctx.store, &removals).await.map_err(failed)? {
+        pause_before(end, ScrubError::Pinned).await?;
+    }
+    if !ctx.store.scrub().await.map_err(failed)? {
+        return Err(ScrubError::DiskFull);
+    }
+    let last = ctx.store.bounds().last.map_or(0, |id| id.index);
+    ctx.node.discard_log(last);
+    let end = Instant::now() + PURGE_TIME;
+    while ctx.store.bounds().purged.is_none_or(|id| id.index < last) {
+        pause_before(end, ScrubError::LogNeeded).await?;
+    }
+    tracing::info!(event = "retention.scrubbed", "no file has deleted or removed text");
+    Ok(())
+}
+
+async fn pause_before(end: Instant, late: ScrubError) -> Result<(), ScrubError> {
+    sleep(POLL_INTERVAL).await;
+    if Instant::now() < end { Ok(()) } else { Err(late) }
+}

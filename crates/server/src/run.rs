@@ -1,0 +1,520 @@
+//! Runs a server: opens its store and serves clients with a Raft node on it. While the database is
+//! unavailable the server waits, then serves again in the same process and on the same port.
+
+use super::audit::{self, Audit};
+use super::bind::bind;
+use super::config::{ServeError, ServerConfig, StoreSpec};
+use super::context::{ServerContext, cluster_state};
+use super::federation::discovery::{self, DiscoveryConfig};
+use super::federation::links;
+use super::gateway::Gateways;
+use super::history::{self, History};
+use super::hub::Hub;
+use super::integrity;
+use super::listener::{self, ClientListener};
+use super::liveness::{self, Liveness};
+use super::login_limits::passwords::HashQueue;
+use super::open_store::{OpenedStore, open, open_replacement};
+use super::presence::{self, Presence};
+use super::replica::{self, Replica, StateReader};
+use super::session::SessionContext;
+use super::shards::{self, Shards};
+use super::unavailable::Responder;
+use super::{admin, certificate_renewal, status, watchers};
+use rustchat_chat::limits;
+use rustchat_chat::state::FORMAT;
+use rustchat_net::security::Security;
+use rustchat_net::tls::{self, Identity};
+use rustchat_raft::RaftConfig;
+use rustchat_raft::node::Node;
+use rustchat_raft::types::{EventKind, StopReason};
+use rustchat_store::{Store, StoreError};
+use rustchat_wire::message::{CERTIFIES, ClusterState, ServerAddress};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::sync::{oneshot, watch};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// Sessions and other tasks end within this time after the server was told to stop.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Runs a server until `stop` is cancelled, or until it fails permanently. `ready` is signalled
+/// once it listens and its node runs, with or without a leader. From then on an unavailable
+/// database does not end the server: it waits and serves again. `liveness` gets its keepalives.
+///
+/// # Errors
+/// See [`ServeError`]. Nothing is left running then, and the store is closed.
+pub async fn run(
+    config: ServerConfig,
+    stop: CancellationToken,
+    ready: oneshot::Sender<()>,
+    liveness: watch::Sender<Liveness>,
+) -> Result<(), ServeError> {
+    let secured = tls(config.keys.as_ref(), tls::Server::new)?;
+    // Cancellable: a database that another process holds, or that does not answer, is waited for.
+    let Some(opened) = stop.run_until_cancelled(open(&config, false)).await else { return Ok(()) };
+    let OpenedStore { store, fresh } = opened?;
+    let Sockets { clients, admin, gateways } = match listeners(&config, &stop, &liveness).await {
+        Ok(Some(listeners)) => listeners,
+        ended => {
+            drop(store.close().await);
+            return ended.map(|_| ());
+        }
+    };
+    let listener = ClientListener::new(clients).with_tls(secured);
+    let (phase, phases) = watch::channel(admin::ServerPhase::default());
+    let done = CancellationToken::new();
+    let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone()).await;
+    let ready = Some(ready);
+    let started = Instant::now();
+    let pause = limits::REOPEN_MIN;
+    let responder = None;
+    let draining = false;
+    let refused = false;
+    let mut supervisor = Supervisor {
+        config,
+        stop,
+        listener,
+        gateways,
+        phase,
+        ready,
+        liveness,
+        responder,
+        started,
+        draining,
+        pause,
+        fresh,
+        refused,
+    };
+    let ended = Box::pin(supervisor.run(store)).await;
+    if let Some(responder) = supervisor.responder.take() {
+        responder.close().await;
+    }
+    done.cancel();
+    if timeout(SHUTDOWN_TIMEOUT, admin).await.is_err() {
+        tracing::warn!("some HTTP connections did not end in time");
+    }
+    ended
+}
+
+struct Sockets {
+    clients: TcpListener,
+    admin: Option<TcpListener>,
+    gateways: Gateways<ClientListener>,
+}
+
+/// Opens all configured sockets. `None` if the server is stopped first.
+async fn listeners(
+    config: &ServerConfig,
+    stop: &CancellationToken,
+    liveness: &watch::Sender<Liveness>,
+) -> Result<Option<Sockets>, ServeError> {
+    // The node opens its own socket on the peer address: this one only checks it and is closed at
+    // once. The client socket comes last, because clients wait for an answer once connected.
+    if bind("the other servers", config.peer_listen, stop, liveness).await?.is_none() {
+        return Ok(None);
+    }
+    let admin = match config.admin_listen {
+        None => None,
+        Some(address) => match bind("probes and admin commands", address, stop, liveness).await? {
+            None => return Ok(None),
+            admin => admin,
+        },
+    };
+    let Some(gateways) = Gateways::open(config, stop, liveness).await? else { return Ok(None) };
+    let clients = bind("clients", config.client_listen, stop, liveness).await?;
+    Ok(clients.map(|clients| Sockets { clients, admin, gateways }))
+}
+
+/// Serves probes, metrics and admin commands, if configured. The returned future resolves when all
+/// HTTP connections have ended.
+async fn open_admin(
+    config: &ServerConfig,
+    listener: Option<TcpListener>,
+    now: watch::Receiver<admin::ServerPhase>,
+    liveness: watch::Receiver<Liveness>,
+    stop: CancellationToken,
+) -> impl Future<Output = ()> + use<> {
+    let tasks = TaskTracker::new();
+    if let Some(listener) = listener {
+        let own = addresses(config).into_iter().find(|server| server.seat == config.node_id);
+        let client = own.map(|own| own.for_clients()).unwrap_or_default();
+        let own = config.keys.as_ref().map(|identity| identity.keys().fingerprint);
+        let security = own.map_or(Security::PLAIN, |key| Security::of(Some(key)));
+        let state = admin::AdminState::new(now, liveness, client, security);
+        if let Some(address) = config.admin_listen
+            && let Some(local) = admin::bind_loopback(address).await
+        {
+            tasks.spawn(admin::serve(ClientListener::new(local), state.clone(), stop.clone()));
+        }
+        tasks.spawn(admin::serve(ClientListener::new(listener), state, stop.clone()));
+        tasks.spawn(async move {
+            stop.run_until_cancelled(admin::run_upkeep()).await;
+        });
+    }
+    tasks.close();
+    async move { tasks.wait().await }
+}
+
+struct Supervisor {
+    config: ServerConfig,
+    stop: CancellationToken,
+    listener: ClientListener,
+    gateways: Gateways<ClientListener>,
+    phase: watch::Sender<admin::ServerPhase>,
+    /// Signalled once.
+    ready: Option<oneshot::Sender<()>>,
+    liveness: watch::Sender<Liveness>,
+    /// Answers clients while an unavailable database leaves the server without a node.
+    responder: Option<Responder>,
+    started: Instant,
+    /// The last node was drained, and so the next one is.
+    draining: bool,
+    /// Backoff before the store is opened again.
+    pause: Duration,
+    /// This process created the store.
+    fresh: bool,
+    /// The data is damaged, or the other servers rejected it before this server had seen a leader.
+    refused: bool,
+}
+
+impl Supervisor {
+    /// Serves; when the store becomes unavailable, waits for it and serves again.
+    async fn run(&mut self, mut store: Arc<dyn Store>) -> Result<(), ServeError> {
+        loop {
+            let begun = Instant::now();
+            let served = self.serve(Arc::clone(&store)).await;
+            let closed = store.close().await;
+            match served {
+                Err(ServeError::Unavailable(why)) if self.responder.is_some() => {
+                    if begun.elapsed() > limits::REOPEN_MAX {
+                        self.pause = limits::REOPEN_MIN;
+                    }
+                    // Only logged: closing writes what is left, which fails while the store is
+                    // unavailable.
+                    tracing::debug!(?closed, "closed the unavailable store");
+                    drop(store);
+                    let Some(back) = Box::pin(self.wait_for_store(why)).await? else {
+                        return Ok(());
+                    };
+                    store = back;
+                }
+                Err(ServeError::Data(why)) if self.refused && self.config.rejoin && !self.fresh => {
+                    tracing::warn!(why, "the data cannot be used");
+                    drop(store);
+                    let OpenedStore { store: new, fresh } = open_replacement(&self.config).await?;
+                    (store, self.fresh) = (new, fresh);
+                }
+                // A restart would fail at the same entry. The process keeps running to report that.
+                Err(ServeError::Data(why))
+                    if self.responder.as_ref().is_some_and(Responder::is_poisoned) =>
+                {
+                    tracing::error!(why, "poison entry: this server only reports its status now");
+                    let stopped = self.gateways.refuse_during(self.stop.cancelled());
+                    liveness::alive_during(&self.liveness, stopped).await;
+                    return Err(ServeError::Data(why));
+                }
+                served => {
+                    served?;
+                    return Ok(closed?);
+                }
+            }
+        }
+    }
+
+    /// Retries until the store opens; `None` if the server is stopped first.
+    async fn wait_for_store(
+        &mut self,
+        mut why: String,
+    ) -> Result<Option<Arc<dyn Store>>, ServeError> {
+        tracing::warn!(%why, "the database is unavailable: clients must use other servers");
+        loop {
+            if let Some(responder) = &self.responder {
+                responder.set_why(&why);
+            }
+            let again = async {
+                sleep(self.pause).await;
+                // Boxed, because it holds the whole opening of a database.
+                Box::pin(open(&self.config, true)).await
+            };
+            let again = liveness::alive_during(&self.liveness, self.gateways.refuse_during(again));
+            let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
+            self.pause = (self.pause * 2).min(limits::REOPEN_MAX);
+            match opened {
+                Ok(opened) => {
+                    tracing::info!("the database is back");
+                    return Ok(Some(opened.store));
+                }
+                Err(ServeError::Unavailable(text)) => {
+                    if text != why {
+                        tracing::warn!(why = %text, "the database is still unavailable");
+                    }
+                    why = text;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Loads the state. Sets `refused` if it is damaged.
+    async fn load(
+        &mut self,
+        store: &Arc<dyn Store>,
+        hub: &Hub,
+    ) -> Result<(Replica, StateReader), StoreError> {
+        let name = self.config.cluster_name.clone();
+        let loaded = Replica::load(Arc::clone(store), hub.clone(), name);
+        let loaded = liveness::alive_during(&self.liveness, loaded).await;
+        self.refused = matches!(loaded, Err(StoreError::Corrupt(_)));
+        let (mut replica, state) = loaded?;
+        replica.set_first_commands(&self.config.first_commands);
+        if let Some(cluster) = self.config.founding_id {
+            replica.set_founding_id(cluster);
+        }
+        let keys = self.config.keys.as_ref().map(|keys| keys.keys());
+        Ok((replica.with_earliest_time(keys), state))
+    }
+
+    /// Serves until the node stops or the server is stopped.
+    async fn serve(&mut self, store: Arc<dyn Store>) -> Result<(), ServeError> {
+        let hub = Hub::default();
+        let (mut replica, state) = self.load(&store, &hub).await?;
+        let poison_entries = replica.poison_entries();
+        let (passwords, thread) = HashQueue::start().map_err(|error| {
+            ServeError::Failed(format!("cannot start the password thread: {error}"))
+        })?;
+        let peers = tls(self.config.keys.as_ref(), tls::Peers::new)?;
+        let config = RaftConfig { peers, ..self.node_config(&*store) };
+        let own = CancellationToken::new();
+        let node = Node::start(config, Arc::clone(&store), Box::new(replica), own)
+            .map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
+        // Keep the whole log until the progress of the history's holders is known.
+        node.keep_log_after(Some(0));
+        let (cluster_now, cluster) = watch::channel(cluster_state(&node.status().borrow()));
+        let (drained, draining) = watch::channel(false);
+        let setup = Arc::new(SessionContext {
+            cluster_name: self.config.cluster_name.clone(),
+            node_id: self.config.node_id,
+            servers: addresses(&self.config),
+            features: if self.config.keys.is_some() { CERTIFIES } else { 0 },
+            state,
+            presence: Presence::default(),
+        });
+        let ctx = Arc::new(ServerContext {
+            history: History::new(Arc::clone(&store), setup.state.clone(), node.clone()),
+            shards: Shards::new(self.config.shards.clone(), setup.state.clone()),
+            current: Mutex::new(Arc::clone(&setup)),
+            setup,
+            node: node.clone(),
+            store,
+            hub,
+            passwords,
+            audit: Audit::new(self.config.data.join(audit::DIRECTORY), self.config.audit_days),
+            liveness: self.liveness.subscribe(),
+            throttle: Default::default(),
+            placement: Default::default(),
+            marks: Default::default(),
+            searches: Default::default(),
+            held: Default::default(),
+            held_by_user: Default::default(),
+            sessions_by_user: Default::default(),
+            counts: Default::default(),
+            old_data: super::old_data::OldData::of(&self.config),
+            last_backup: super::last_backup::LastBackup::load(&self.config),
+            started: self.started,
+            keys: self.config.keys.clone(),
+            tls: self.listener.tls().cloned(),
+            gateways: Gateways::of(&self.config),
+            public_certificate: self.config.public_certificate.clone(),
+            disk_full: Default::default(),
+            cluster,
+            draining,
+            link_statuses: Default::default(),
+            pending_logins: Default::default(),
+            guests: Default::default(),
+            relayed: Default::default(),
+            stop: self.stop.child_token(),
+        });
+        let tasks = TaskTracker::new();
+        tasks.spawn(replica::quarantine::run(Arc::clone(&ctx), poison_entries));
+        self.start_accepting(&ctx, &tasks, cluster_now, drained).await;
+        self.until_stopped(ctx, tasks, thread).await
+    }
+
+    /// Waits until the node stops or the server is stopped, and then ends everything that it runs.
+    async fn until_stopped(
+        &mut self,
+        ctx: Arc<ServerContext>,
+        tasks: TaskTracker,
+        thread: JoinHandle<()>,
+    ) -> Result<(), ServeError> {
+        let node = ctx.node.clone();
+        let reason = tokio::select! {
+            () = self.stop.cancelled() => None,
+            reason = node.stopping() => Some(reason),
+        };
+        let is_poisoned = reason.is_some() && ctx.setup.state.integrity().poison().is_some();
+        if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
+            ctx.stop.cancel();
+            self.responder = Some(Responder::open(self.listener.clone(), status::current(&ctx)));
+        }
+        self.phase.send_replace(match &self.responder {
+            Some(responder) => admin::ServerPhase::Unavailable(responder.status()),
+            None => admin::ServerPhase::Starting,
+        });
+        self.draining = node.status().borrow().draining;
+        // A server that was removed from the cluster while it ran does not rejoin by itself.
+        self.refused = matches!(&reason, Some(StopReason::Refused(_) | StopReason::Corrupt(_)))
+            && node.status().borrow().elections.changes == 0;
+        shut_down(ctx, tasks, &node, thread).await;
+        if let Some(responder) = &self.responder {
+            responder.set_leader(leader_after(&node, self.config.node_id));
+        }
+        reason.and_then(ServeError::of_stop).map_or(Ok(()), Err)
+    }
+
+    /// The configuration of the next node, without its TLS settings.
+    fn node_config(&self, store: &dyn Store) -> RaftConfig {
+        let config = &self.config;
+        let identity = store.identity();
+        // Do not rejoin if an earlier node of this process has already joined with this data.
+        let has_joined = self.ready.is_none() && store.bounds().last.is_some();
+        let rejoin = config.rejoin && !has_joined;
+        RaftConfig {
+            cluster_name: config.cluster_name.clone(),
+            cluster: config.cluster,
+            node_id: config.node_id,
+            nodes: config.nodes.clone(),
+            listen: config.peer_listen,
+            peers: None,
+            incarnation: identity.incarnation,
+            raft_id: identity.raft_id,
+            rejoin: rejoin && self.fresh,
+            doubted: rejoin && !self.fresh,
+            snapshot_log_bytes: config.snapshot_log_bytes,
+            draining: self.draining,
+            // A server with a database leaves no files on its machine.
+            dir: matches!(config.store, StoreSpec::Embedded).then(|| config.data.clone()),
+            founders: config.founders,
+            format: FORMAT,
+        }
+    }
+
+    /// Starts to serve clients, and starts the background tasks.
+    async fn start_accepting(
+        &mut self,
+        ctx: &Arc<ServerContext>,
+        tasks: &TaskTracker,
+        cluster_now: watch::Sender<ClusterState>,
+        drained: watch::Sender<bool>,
+    ) {
+        if let Some(responder) = self.responder.take() {
+            responder.close().await;
+        }
+        self.phase.send_replace(admin::ServerPhase::Serving(Arc::clone(ctx)));
+        tasks.spawn(listener::accept(Arc::clone(ctx), self.listener.clone(), tasks.clone()));
+        if let Some(listener) = self.gateways.irc.clone() {
+            let name = self.config.irc_name.clone();
+            tasks.spawn(super::irc::accept(Arc::clone(ctx), listener, name, tasks.clone()));
+        }
+        if let Some(listener) = self.gateways.hooks.clone() {
+            tasks.spawn(super::hooks::accept(Arc::clone(ctx), listener, tasks.clone()));
+        }
+        tasks.spawn(links::pull_all(Arc::clone(ctx), tasks.clone()));
+        tasks.spawn(watchers::marks(Arc::clone(ctx)));
+        tasks.spawn(super::retention::run(Arc::clone(ctx)));
+        tasks.spawn(shards::run(Arc::clone(ctx)));
+        tasks.spawn(history::serve(Arc::clone(ctx)));
+        tasks.spawn(super::gather::run(Arc::clone(ctx)));
+        tasks.spawn(presence::run(Arc::clone(ctx)));
+        tasks.spawn(liveness::follow(Arc::clone(ctx), self.liveness.clone()));
+        tasks.spawn(watchers::cluster(Arc::clone(ctx), cluster_now));
+        tasks.spawn(certificate_renewal::run(Arc::clone(ctx)));
+        if let Some(certificate) = self.config.public_certificate.clone() {
+            tasks.spawn(certificate_renewal::follow_public(certificate, ctx.stop.clone()));
+        }
+        tasks.spawn(audit::run(Arc::clone(ctx)));
+        tasks.spawn(super::old_data::watch(Arc::clone(ctx)));
+        tasks.spawn(integrity::watch(Arc::clone(ctx)));
+        tasks.spawn(watchers::disk(Arc::clone(ctx)));
+        tasks.spawn(watchers::drained(Arc::clone(ctx), drained));
+        let discovery_config = DiscoveryConfig {
+            port: self.config.discovery_port,
+            addresses: self.config.links.clone(),
+            trust_new: self.config.trust_new_links,
+        };
+        tasks.spawn(discovery::run(Arc::clone(ctx), discovery_config));
+        if let Some(port) = self.config.discovery_port {
+            tasks.spawn(watchers::discovery(Arc::clone(ctx), port));
+        }
+        if let Some(ready) = self.ready.take()
+            && ready.send(()).is_err()
+        {
+            tracing::debug!("nobody waits for the server to be ready");
+        }
+    }
+}
+
+/// The leader after a node has stopped: the one it followed, or the one it transferred leadership
+/// to.
+fn leader_after(node: &Node, own: u32) -> Option<u32> {
+    let (leader, term) = {
+        let status = node.status();
+        let status = status.borrow();
+        (status.leader, status.term)
+    };
+    let given = || {
+        let events = node.events();
+        let last = events.iter().rev().find(|event| event.kind == EventKind::Transfer)?;
+        last.peer.filter(|_| last.term + 1 >= term)
+    };
+    leader.filter(|node_id| *node_id != own).or_else(given)
+}
+
+/// Stops the sessions, transfers leadership, and waits until all tasks have ended.
+async fn shut_down(
+    ctx: Arc<ServerContext>,
+    tasks: TaskTracker,
+    node: &Node,
+    thread: JoinHandle<()>,
+) {
+    ctx.stop.cancel();
+    tasks.close();
+    let handed_over = node.shutdown();
+    let all = async {
+        tasks.wait().await;
+        ctx.searches.ended().await;
+    };
+    let (ended, ()) = tokio::join!(timeout(SHUTDOWN_TIMEOUT, all), handed_over);
+    if ended.is_err() {
+        tracing::warn!("some clients' connections did not end in time");
+    }
+    drop(ctx);
+    let joined = tokio::task::spawn_blocking(move || thread.join());
+    if !matches!(timeout(SHUTDOWN_TIMEOUT, joined).await, Ok(Ok(Ok(())))) {
+        tracing::warn!("the password thread did not end in time");
+    }
+}
+
+/// Creates a TLS endpoint from the server's keys, if it has any.
+fn tls<T>(
+    keys: Option<&Arc<Identity>>,
+    make: impl FnOnce(&Arc<Identity>) -> std::io::Result<T>,
+) -> Result<Option<T>, ServeError> {
+    let made = keys.map(make).transpose();
+    made.map_err(|error| ServeError::Failed(format!("TLS cannot be set up: {error}")))
+}
+
+fn addresses(config: &ServerConfig) -> Vec<ServerAddress> {
+    let address = |node: &rustchat_raft::NodeConfig| ServerAddress {
+        seat: node.node_id,
+        host: node.host.clone(),
+        client: node.client,
+        peer: node.peer,
+    };
+    config.nodes.iter().map(address).collect()
+}

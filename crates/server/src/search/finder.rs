@@ -1,0 +1,237 @@
+//! Decides what a search reads next, and in which order its results are sent.
+//!
+//! The search always continues in the conversation that has the newest message not yet searched. A
+//! result is sent once nothing newer can follow.
+
+use super::{Reader, SearchOrder};
+use crate::history::HistoryError;
+use crate::replica::StateReader;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::search::Pattern;
+use rustchat_chat::state::{Listed, State};
+use rustchat_store::StoreError;
+use rustchat_wire::history_filter::Probe;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+/// Conversations listed in one read of the state, during which apply waits.
+const LISTED: usize = 1024;
+
+/// A conversation with messages that have not been searched.
+#[derive(Clone, Copy, Debug)]
+struct SearchCursor {
+    /// Seq of the last unsearched message.
+    to: u64,
+    /// Number of messages to search next.
+    step: u64,
+    /// Each message is at least as new as the one before it. Messages from other clusters may not
+    /// be.
+    is_ordered: bool,
+    /// A part of it was searched.
+    is_begun: bool,
+}
+
+/// The progress of a search.
+pub(crate) struct Finder {
+    order: SearchOrder,
+    probe: Probe,
+    state: StateReader,
+    /// Keyed by an upper bound of the time of their unsearched messages.
+    cursors: BTreeMap<(u64, ConversationId), SearchCursor>,
+    /// Results not sent yet, the newest first.
+    found: Vec<Run>,
+    /// Results that were sent, for deduplication: an edited message is found both at its own seq
+    /// and through its edits.
+    sent: BTreeSet<(ConversationId, u64)>,
+    /// Number of results that may still be sent.
+    left: usize,
+    searched: u64,
+    /// Results were dropped.
+    is_cut: bool,
+}
+
+impl Finder {
+    pub fn new(state: StateReader, order: SearchOrder) -> Self {
+        let probe = Probe::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
+        let left = order.limit.min(limits::SEARCH_RESULTS);
+        let cursors = cursors(&state, &order);
+        let found = Vec::new();
+        let sent = BTreeSet::new();
+        Self { order, probe, state, cursors, found, sent, left, searched: 0, is_cut: false }
+    }
+
+    /// Searches this many messages first, for tests with short conversations.
+    #[cfg(test)]
+    pub(crate) fn begin_with(&mut self, messages: u64) {
+        self.cursors.values_mut().for_each(|cursor| cursor.step = messages);
+    }
+
+    /// Number of messages that were searched.
+    pub(crate) const fn searched(&self) -> u64 {
+        self.searched
+    }
+
+    /// The time back to which all messages were searched, in milliseconds of UNIX time; 0 if
+    /// unknown.
+    pub(crate) fn back_to_ms(&self) -> u64 {
+        self.newest().map_or(0, |(at_ms, ..)| if at_ms == u64::MAX { 0 } else { at_ms })
+    }
+
+    /// Whether older messages match, too, or may do so.
+    pub(crate) fn has_more(&self) -> bool {
+        self.is_cut || !self.cursors.is_empty()
+    }
+
+    /// Where the newest message that was not searched may be: its latest possible time, its
+    /// conversation and seq.
+    fn newest(&self) -> Option<(u64, ConversationId, u64)> {
+        self.cursors.last_key_value().map(|((at_ms, id), cursor)| (*at_ms, *id, cursor.to))
+    }
+
+    /// Searches the next part. Returns false at the end.
+    pub(crate) fn step(&mut self, reader: &Reader) -> Result<bool, StoreError> {
+        if self.left == 0 {
+            return Ok(false);
+        }
+        let Some(((at_ms, id), mut cursor)) = self.cursors.pop_last() else { return Ok(false) };
+        let user = self.order.user;
+        // The user may have left the conversation since the last step.
+        let Ok(first) = self.state.read(|r| kept_from(&r.state, user, id)) else {
+            return Ok(true);
+        };
+        if cursor.is_ordered && at_ms < self.order.after_ms {
+            return Ok(true);
+        }
+        if !std::mem::replace(&mut cursor.is_begun, true) {
+            cursor.to = self.last_wanted(reader, (id, at_ms), cursor, first)?;
+        }
+        if cursor.to < first {
+            return Ok(true);
+        }
+        let from = first.max((cursor.to + 1).saturating_sub(cursor.step));
+        let found = reader.find(id, (from, cursor.to), &self.probe)?;
+        // Only this clamp guarantees that the search makes progress.
+        let from = found.from.clamp(from, cursor.to);
+        self.searched += cursor.to + 1 - from;
+        self.add(found.runs, first);
+        if from > first {
+            cursor.to = from - 1;
+            cursor.step = (cursor.step * 4).min(limits::SEARCH_STEP);
+            self.cursors.insert((found.at_ms.min(at_ms), id), cursor);
+        }
+        Ok(true)
+    }
+
+    /// Seq of the last message of a conversation that is old enough. In short conversations each
+    /// message is checked instead.
+    fn last_wanted(
+        &self,
+        reader: &Reader,
+        (id, at_ms): (ConversationId, u64),
+        cursor: SearchCursor,
+        first: u64,
+    ) -> Result<u64, StoreError> {
+        let before_ms = self.order.before_ms;
+        let is_long = cursor.to.saturating_sub(first) > cursor.step;
+        if !cursor.is_ordered || !is_long || at_ms < before_ms {
+            return Ok(cursor.to);
+        }
+        // All messages below `low` are old enough, those from `high` on are not.
+        let mut low = first;
+        let mut high = cursor.to + 1;
+        while low < high {
+            let middle = low + (high - low) / 2;
+            match reader.time_of(id, middle) {
+                Ok(Some(at_ms)) if at_ms < before_ms => low = middle + 1,
+                Ok(_) => high = middle,
+                // Without the time, search every message that may be old enough.
+                Err(HistoryError::NoHolder) => low = high,
+                Err(HistoryError::Store(error)) => return Err(error),
+            }
+        }
+        Ok(low.saturating_sub(1))
+    }
+
+    /// Adds results of a conversation in which the user may read the messages from `first` on. An
+    /// edit is found as its message, so that message's seq decides.
+    fn add(&mut self, found: Vec<Run>, first: u64) {
+        let times = self.order.after_ms..self.order.before_ms;
+        let key = |run: &Run| (run.conversation, run.first_seq);
+        self.found.extend(found.into_iter().filter(|run| {
+            let is_new = run.first_seq >= first && !self.sent.contains(&key(run));
+            is_new && times.contains(&run.at_ms)
+        }));
+        self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
+        self.found.dedup_by_key(|run| key(run));
+        if self.found.len() > self.left {
+            self.found.truncate(self.left);
+            self.is_cut = true;
+        }
+    }
+
+    /// Takes the results that nothing newer can precede, the newest first.
+    pub fn take(&mut self) -> Vec<Run> {
+        let newest = self.newest();
+        let key = |run: &Run| (run.at_ms, run.conversation, run.first_seq);
+        let is_ready = |run: &Run| newest.is_none_or(|newest| key(run) > newest);
+        let ready = self.found.partition_point(is_ready);
+        let mut ready: Vec<Run> = self.found.drain(..ready).collect();
+        if !ready.is_empty() {
+            let user = self.order.user;
+            // The user may have left a conversation since these were found.
+            self.state.read(|r| {
+                ready.retain(|run| {
+                    let first = kept_from(&r.state, user, run.conversation);
+                    first.is_ok_and(|first| run.first_seq >= first)
+                });
+            });
+        }
+        self.sent.extend(ready.iter().map(|run| (run.conversation, run.first_seq)));
+        self.left -= ready.len().min(self.left);
+        ready
+    }
+}
+
+/// The conversations to search.
+fn cursors(
+    state: &StateReader,
+    order: &SearchOrder,
+) -> BTreeMap<(u64, ConversationId), SearchCursor> {
+    let mut cursors = BTreeMap::new();
+    let mut after = Bound::Unbounded;
+    loop {
+        let part: Vec<_> = state.read(|r| {
+            let listed = r.state.listed_after(order.user, after);
+            let shown = listed.filter(|one| order.rooms || matches!(one, Listed::Direct(_)));
+            shown.take(LISTED).map(|one| cursor(&r.state, one)).collect()
+        });
+        let Some(((_, last), _)) = part.last() else { return cursors };
+        after = Bound::Excluded(*last);
+        let is_wanted = |id: ConversationId| order.place.is_none_or(|only| only == id);
+        cursors.extend(part.into_iter().filter(|((_, id), _)| is_wanted(*id)));
+    }
+}
+
+fn cursor(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCursor) {
+    let (to, at_ms, is_ordered) = match listed {
+        Listed::Direct(direct) => {
+            let row = &direct.row;
+            let is_local = row.members.iter().all(|member| state.is_local(*member));
+            (row.last_seq, row.last_at_ms, is_local)
+        }
+        Listed::Room(own) => (own.room.row.last_seq, own.room.row.last_at_ms, true),
+    };
+    // 0: unknown.
+    let at_ms = if at_ms == 0 { u64::MAX } else { at_ms };
+    let step = limits::SEARCH_FIRST_STEP;
+    ((at_ms, listed.id()), SearchCursor { to, step, is_ordered, is_begun: false })
+}
+
+/// Seq of the first message that a user may read, and that retention has not removed.
+fn kept_from(state: &State, user: UserId, id: ConversationId) -> Result<u64, Refusal> {
+    Ok(state.visibility(user, id)?.first_seq().max(state.removed_upto(id) + 1))
+}

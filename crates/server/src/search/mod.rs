@@ -1,0 +1,205 @@
+//! Runs the sessions' searches. Each runs on threads of its own with the lowest priority, because
+//! it reads as fast as the processor allows.
+
+mod finder;
+mod reader;
+
+pub(crate) use finder::Finder;
+pub(crate) use reader::Reader;
+
+use super::history::History;
+use super::replica::StateReader;
+use super::shares::Shares;
+use bytes::Bytes;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_chat::refusal::Refusal;
+use rustchat_os::priority::lower_priority;
+use rustchat_wire::client;
+use rustchat_wire::message::{Matches, ServerMsg};
+use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use tokio::sync::{Semaphore, mpsc};
+use tokio::time::timeout;
+
+/// Capacity of the channel to the client. One slot is reserved for the final message.
+const FRAMES: usize = 4;
+/// A search ends if its client reads no frame for this long, so that others can search.
+const CLIENT_TIME: Duration = Duration::from_secs(10);
+
+/// What to look for, and for whom.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct SearchOrder {
+    /// The client's request number.
+    pub request: u32,
+    /// Only conversations of this user are searched.
+    pub user: UserId,
+    /// The client supports rooms; otherwise rooms are not searched.
+    pub rooms: bool,
+    /// The client has the feature `ACCOUNTS`; else it gets older refusals.
+    pub knows_accounts: bool,
+    pub words: Vec<String>,
+    pub author: Option<UserId>,
+    /// The only conversation to search.
+    pub place: Option<ConversationId>,
+    /// Committed at this time or later, in milliseconds of UNIX time.
+    pub after_ms: u64,
+    /// Committed before this time.
+    pub before_ms: u64,
+    /// Maximum number of messages to return.
+    pub limit: usize,
+}
+
+/// The searches that run on a server.
+#[derive(Debug)]
+pub(crate) struct Searches {
+    all: Arc<Semaphore>,
+    by_user: Shares,
+}
+
+impl Default for Searches {
+    fn default() -> Self {
+        Self { all: Arc::new(Semaphore::new(limits::SEARCHES)), by_user: Shares::default() }
+    }
+}
+
+impl Searches {
+    /// Starts a search, unless too many run. Returns the encoded messages for the client: `Matches`
+    /// and, at the end, `Searched` or `Refused`. Dropping the receiver ends the search.
+    pub fn start(
+        &self,
+        history: History,
+        state: StateReader,
+        order: SearchOrder,
+    ) -> Option<mpsc::Receiver<Bytes>> {
+        let share = self.by_user.take_one(order.user, limits::USER_SEARCHES)?;
+        let permit = Arc::clone(&self.all).try_acquire_owned().ok()?;
+        let (out, frames) = mpsc::channel(FRAMES);
+        let end = out.clone().try_reserve_owned().ok()?;
+        let runtime = Handle::current();
+        let run = move || {
+            lower_priority();
+            let request = order.request;
+            let knows_accounts = order.knows_accounts;
+            let reader = Reader::new(history, runtime);
+            let search = Search { finder: Finder::new(state, order), reader, out, request };
+            if let Some(last) = search.run() {
+                let last = if knows_accounts { last } else { client::with_older_refusals(last) };
+                drop(end.send(client::encode_server(&last)));
+            }
+            drop((share, permit));
+        };
+        match thread::Builder::new().name("search".to_owned()).spawn(run) {
+            Ok(_) => Some(frames),
+            Err(error) => {
+                tracing::warn!(%error, "cannot start the thread of a search");
+                None
+            }
+        }
+    }
+
+    /// Resolves when no search runs. Searches end soon after their sessions.
+    pub async fn ended(&self) {
+        let all = u32::try_from(limits::SEARCHES).unwrap_or(u32::MAX);
+        drop(self.all.acquire_many(all).await);
+    }
+}
+
+struct Search {
+    finder: Finder,
+    reader: Reader,
+    out: mpsc::Sender<Bytes>,
+    request: u32,
+}
+
+/// Why a search ends early.
+enum EarlyEnd {
+    /// The client has ended it, or is gone.
+    Cancelled,
+    /// The client has stopped reading.
+    Stuck,
+}
+
+impl Search {
+    /// Runs to the end. Returns the last message, unless nobody waits for it.
+    fn run(mut self) -> Option<ServerMsg> {
+        let request = self.request;
+        let refused = |text: &str| {
+            let refusal = Refusal::Overloaded;
+            let text = text.to_owned();
+            Some(ServerMsg::Refused { request, refusal, text })
+        };
+        let mut reported = Instant::now();
+        loop {
+            match self.finder.step(&self.reader) {
+                Ok(true) => {}
+                Ok(false) => break,
+                // The store is closed after the sessions have ended.
+                Err(_) if self.out.is_closed() => return None,
+                Err(error) => {
+                    tracing::error!(%error, "the store could not be searched");
+                    return refused("this server cannot read its store now");
+                }
+            }
+            let found = self.finder.take();
+            if self.out.is_closed() {
+                return None;
+            }
+            if found.is_empty() && reported.elapsed() < limits::SEARCH_PROGRESS {
+                continue;
+            }
+            match self.send(found) {
+                Ok(()) => reported = Instant::now(),
+                Err(EarlyEnd::Cancelled) => return None,
+                Err(EarlyEnd::Stuck) => {
+                    return refused("the client did not read the results in time");
+                }
+            }
+        }
+        if self.reader.has_skipped() {
+            let text = "the results are incomplete: servers that hold history are down".to_owned();
+            return Some(ServerMsg::Refused {
+                request,
+                refusal: Refusal::HistoryUnavailable,
+                text,
+            });
+        }
+        let searched = self.finder.searched();
+        let more = self.finder.has_more();
+        Some(ServerMsg::Searched { request, searched, more })
+    }
+
+    /// Sends results, or only the progress.
+    fn send(&self, mut runs: Vec<Run>) -> Result<(), EarlyEnd> {
+        loop {
+            let mut bytes = 0;
+            let fitting = runs.iter().take_while(|run| {
+                let fits = bytes < limits::SEARCH_FRAME;
+                bytes += run.bodies.iter().map(|body| body.data.len()).sum::<usize>();
+                fits
+            });
+            let fitting = fitting.count();
+            let rest = runs.split_off(fitting);
+            let matches = ServerMsg::Matches(Matches {
+                request: self.request,
+                runs,
+                back_to_ms: self.finder.back_to_ms(),
+                searched: self.finder.searched(),
+            });
+            let frame = client::encode_server(&matches);
+            let sent = async { timeout(CLIENT_TIME, self.out.send(frame)).await };
+            match self.reader.runtime.block_on(sent) {
+                Ok(Ok(())) => {}
+                Ok(Err(_)) => return Err(EarlyEnd::Cancelled),
+                Err(_) => return Err(EarlyEnd::Stuck),
+            }
+            if rest.is_empty() {
+                return Ok(());
+            }
+            runs = rest;
+        }
+    }
+}

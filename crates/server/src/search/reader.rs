@@ -1,0 +1,138 @@
+//! Reads the history for a search, from threads outside the tokio runtime.
+
+use crate::history::{History, HistoryError};
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::limits;
+use rustchat_chat::message::{KIND_EDIT, KIND_TEXT, Run};
+use rustchat_os::priority::lower_priority;
+use rustchat_store::{Matches, StoreError, with_last_texts};
+use rustchat_wire::history_filter::Probe;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use tokio::runtime::Handle;
+
+/// Parts with at least this many messages are searched by two threads.
+const SHARED_PART: u64 = 8_192;
+
+pub(crate) struct Reader {
+    history: History,
+    pub(super) runtime: Handle,
+    has_skipped: AtomicBool,
+}
+
+impl Reader {
+    pub const fn new(history: History, runtime: Handle) -> Self {
+        Self { history, runtime, has_skipped: AtomicBool::new(false) }
+    }
+
+    /// Whether messages were left out, because their holders did not answer.
+    pub(super) fn has_skipped(&self) -> bool {
+        self.has_skipped.load(Ordering::Relaxed)
+    }
+
+    fn unless_skipped<T>(&self, read: Result<T, HistoryError>) -> Result<Option<T>, StoreError> {
+        match read {
+            Ok(read) => Ok(Some(read)),
+            Err(HistoryError::Store(error)) => Err(error),
+            Err(HistoryError::NoHolder) => {
+                self.has_skipped.store(true, Ordering::Relaxed);
+                Ok(None)
+            }
+        }
+    }
+
+    /// Searches the messages with seqs of `from..=to`, or only a newer part of them. Edited
+    /// messages are found by their last text, and may have an earlier seq.
+    pub(super) fn find(
+        &self,
+        conversation: ConversationId,
+        seqs: (u64, u64),
+        probe: &Probe,
+    ) -> Result<Matches, StoreError> {
+        let seqs = self.history.searchable(conversation, seqs);
+        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, probe))? else {
+            return Ok(Matches { runs: Vec::new(), from: seqs.0, at_ms: u64::MAX });
+        };
+        let runs = self.runtime.block_on(self.with_last_texts(found.runs, probe))?;
+        Ok(Matches { runs, ..found })
+    }
+
+    /// The local store has all edits, but the messages that they change may be elsewhere.
+    async fn with_last_texts(
+        &self,
+        found: Vec<Run>,
+        probe: &Probe,
+    ) -> Result<Vec<Run>, StoreError> {
+        let store = self.history.own_store();
+        if !self.history.is_sharded() {
+            return with_last_texts(store, found, probe).await;
+        }
+        let mut messages = Vec::new();
+        let mut space = String::new();
+        for run in found {
+            let edit = run.bodies.first().filter(|body| body.kind == KIND_EDIT);
+            messages.extend(match edit.and_then(|edit| edit.refers_to) {
+                Some(id) => self.unless_skipped(self.text(run.conversation, id).await)?.flatten(),
+                None => Some(run),
+            });
+        }
+        let messages = with_last_texts(store, messages, probe).await?.into_iter();
+        Ok(messages.flat_map(|run| probe.matches(run, &mut space)).collect())
+    }
+
+    /// The message with this ID, if it is a text of the conversation.
+    async fn text(
+        &self,
+        conversation: ConversationId,
+        id: MessageId,
+    ) -> Result<Option<Run>, HistoryError> {
+        let Some(seq) = self.history.seq_of(conversation, 1, id).await? else { return Ok(None) };
+        let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
+        Ok(self.history.message(conversation, seq).await?.filter(is_text))
+    }
+
+    fn find_texts(
+        &self,
+        conversation: ConversationId,
+        (from, to): (u64, u64),
+        probe: &Probe,
+    ) -> Result<Matches, HistoryError> {
+        let find = |seqs: (u64, u64)| {
+            let most = limits::SEARCH_STEP_BYTES;
+            self.runtime.block_on(self.history.find(conversation, seqs, probe, most))
+        };
+        if to - from < SHARED_PART {
+            return find((from, to));
+        }
+        let middle = from + (to - from) / 2;
+        let (newer, older) = thread::scope(|scope| {
+            let second = thread::Builder::new().name("search".to_owned());
+            let second = second.spawn_scoped(scope, || {
+                lower_priority();
+                find((from, middle))
+            });
+            let newer = find((middle + 1, to));
+            (newer, second.ok().and_then(|second| second.join().ok()))
+        });
+        let newer = newer?;
+        match older {
+            Some(older) if newer.from == middle + 1 => {
+                let older = older?;
+                let runs = older.runs.into_iter().chain(newer.runs).collect();
+                Ok(Matches { runs, ..older })
+            }
+            // There is a gap between the two parts, or no older one.
+            _ => Ok(newer),
+        }
+    }
+
+    /// The commit time of a message, in milliseconds of UNIX time; `None` if it is not stored.
+    pub(super) fn time_of(
+        &self,
+        conversation: ConversationId,
+        seq: u64,
+    ) -> Result<Option<u64>, HistoryError> {
+        let run = self.runtime.block_on(self.history.message(conversation, seq))?;
+        Ok(run.map(|run| run.at_ms))
+    }
+}

@@ -1,0 +1,185 @@
+//! Account changes by a logged-in user: revoking devices and changing the password. A change is
+//! submitted to the log until this server has applied it, and answered then.
+
+use super::{Account, Failure, PasswordChange, Query, Session};
+use rustchat_chat::command::{AccountCommand, AddToken, Requester};
+use rustchat_chat::command::{Command, RemoveDevice, SessionRef, SetPassword};
+use rustchat_chat::ids::{ChangeId, DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::{Device, State};
+use rustchat_wire::message::{ChangePassword, DeviceInfo, NewToken, ServerMsg};
+use std::cmp::Reverse;
+use std::time::{Duration, Instant};
+
+/// A change without an outcome after this time is submitted again.
+const RESUBMIT: Duration = Duration::from_secs(1);
+/// A change fails after this time, before the client gives up by itself.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// A change that was submitted to Raft.
+#[derive(Debug)]
+pub(super) struct PendingChange {
+    request: u32,
+    command: Command,
+    /// When to submit it again.
+    again: Instant,
+    until: Instant,
+}
+
+impl Session {
+    pub(super) fn on_devices(&mut self, own: Account, request: u32) {
+        if request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        let mut devices: Vec<DeviceInfo> = self.setup.state.read(|r| {
+            let info = |known: &Device| DeviceInfo {
+                id: known.row.id,
+                added_at_ms: known.row.added_at_ms,
+                seen_at_ms: known.row.seen_at_ms,
+                revoked: known.row.revoked,
+                own: known.row.id == own.device,
+            };
+            r.state.devices_of(own.user).map(info).collect()
+        });
+        devices.sort_by_key(|d| (d.revoked, Reverse(d.seen_at_ms), d.id));
+        devices.truncate(limits::DEVICES_LISTED);
+        self.send(ServerMsg::Devices { request, devices });
+    }
+
+    pub(super) fn on_revoke(&mut self, own: Account, request: u32, device: DeviceId, now: Instant) {
+        if !self.admit(request) {
+            return;
+        }
+        let change = ChangeId(self.unique());
+        let by = SessionRef { device: own.device, epoch: own.epoch };
+        let command = RemoveDevice { user: own.user, device, by, change };
+        self.propose_change(request, change, Command::RemoveDevice(command), now);
+    }
+
+    pub(super) fn on_new_token(
+        &mut self,
+        own: Account,
+        request: u32,
+        token: NewToken,
+        now: Instant,
+    ) {
+        let NewToken { device, token_hash, label, no_replay } = token;
+        let user = own.user;
+        let change = ChangeId(self.unique());
+        let by = Requester::User { user, by: SessionRef { device: own.device, epoch: own.epoch } };
+        let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
+        // Older servers must not get the command at all.
+        if let Some(Err(refusal)) = self.setup.state.read(|r| r.state.token_outcome(&add)) {
+            return self.refuse(request, refusal, "");
+        }
+        if self.admit(request) {
+            self.propose_change(
+                request,
+                change,
+                Command::Account(AccountCommand::AddToken(add)),
+                now,
+            );
+        }
+    }
+
+    pub(super) fn on_change_password(&mut self, user: UserId, wanted: ChangePassword) {
+        let fits = |password: &String| (1..=limits::PASSWORD_BYTES).contains(&password.len());
+        if !(fits(&wanted.old) && fits(&wanted.new)) {
+            let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
+            return self.refuse(wanted.request, Refusal::BadCredentials, text);
+        }
+        if !self.admit(wanted.request) {
+            return;
+        }
+        self.ask(Query::NewPassword { user, wanted });
+    }
+
+    pub(super) fn on_new_password(
+        &mut self,
+        request: u32,
+        keep_devices: bool,
+        result: Result<PasswordChange, Failure>,
+        now: Instant,
+    ) {
+        let Some(own) = self.phase.account() else { return };
+        let (passwords, password_hash) = match result {
+            Ok(PasswordChange::Hashed { passwords, password_hash }) => (passwords, password_hash),
+            Ok(PasswordChange::AlreadySet) => return self.settle(request, Ok(())),
+            Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
+            Err(_) => return self.settle(request, Err(Refusal::Overloaded)),
+        };
+        let change = ChangeId(self.unique());
+        let by = SessionRef { device: own.device, epoch: own.epoch };
+        let user = own.user;
+        let command = SetPassword { user, by, passwords, password_hash, keep_devices, change };
+        self.propose_change(request, change, Command::SetPassword(command), now);
+    }
+
+    pub(super) fn propose_change(
+        &mut self,
+        request: u32,
+        id: ChangeId,
+        command: Command,
+        now: Instant,
+    ) {
+        self.out.push(super::Output::Submit(command.clone()));
+        let again = now + RESUBMIT;
+        let until = now + TIMEOUT;
+        self.changes.insert(id, PendingChange { request, command, again, until });
+    }
+
+    pub(super) fn on_changed(&mut self, id: ChangeId, result: Result<(), Refusal>) {
+        if let Some(change) = self.changes.remove(&id) {
+            self.settle(change.request, result);
+        }
+    }
+
+    fn settle(&mut self, request: u32, result: Result<(), Refusal>) {
+        self.requests = self.requests.saturating_sub(1);
+        match result {
+            Ok(()) => self.send(ServerMsg::Done { request }),
+            Err(refusal) => self.refuse(request, refusal, ""),
+        }
+    }
+
+    /// Finds finished changes in the state after events were dropped.
+    pub(super) fn check_changes(&mut self) {
+        let shows = |state: &State, command: &Command| match command {
+            Command::RemoveDevice(r) => state.device(r.device).is_some_and(|d| d.row.revoked),
+            Command::SetPassword(s) => {
+                state.user(s.user).is_some_and(|user| user.password_hash == s.password_hash)
+            }
+            Command::Account(AccountCommand::AddToken(add)) => {
+                state.token_outcome(add) == Some(Ok(()))
+            }
+            Command::ChangeRoom(change) => state.shows(change),
+            _ => false,
+        };
+        let open = self.changes.iter();
+        let done: Vec<ChangeId> = self.setup.state.read(|r| {
+            open.filter(|(_, c)| shows(&r.state, &c.command)).map(|(id, _)| *id).collect()
+        });
+        done.into_iter().for_each(|id| self.on_changed(id, Ok(())));
+    }
+
+    /// Submits changes again that may be lost, and fails those that have waited too long.
+    pub(super) fn submit_changes(&mut self, now: Instant) {
+        let late = self.changes.iter().filter(|(_, change)| now >= change.until);
+        let late: Vec<ChangeId> = late.map(|(id, _)| *id).collect();
+        late.into_iter().for_each(|id| self.on_changed(id, Err(Refusal::Overloaded)));
+        for change in self.changes.values_mut().filter(|change| now >= change.again) {
+            change.again = now + RESUBMIT;
+            self.out.push(super::Output::Submit(change.command.clone()));
+        }
+    }
+
+    /// Sets when to submit all changes again, after Raft has rejected or may have lost them.
+    pub(super) fn submit_changes_at(&mut self, at: Instant) {
+        self.changes.values_mut().for_each(|change| change.again = at);
+    }
+
+    pub(super) fn changes_tick(&self) -> Option<Instant> {
+        self.changes.values().map(|change| change.again.min(change.until)).min()
+    }
+}

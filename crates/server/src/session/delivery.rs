@@ -1,0 +1,406 @@
+//! Tracks what a session has pushed in each conversation. New messages are pushed as they arrive.
+//! After a gap, messages are read from the store, page by page, as fast as the client reads them.
+//! Sans-IO.
+
+use crate::hub::Posted;
+use crate::session::rooms::{describe, with_start};
+use bytes::Bytes;
+use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::rooms::ListedRoom;
+use rustchat_chat::state::{ConversationState, Listed, State};
+use rustchat_chat::visibility::Visibility;
+use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_wire::message::{ConversationInfo, MarkEntry, Member};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Position {
+    /// All messages up to this seq were pushed, or are not needed.
+    sent: u64,
+    /// The last seq of the conversation, as far as the session knows.
+    last: u64,
+    /// Up to this seq the device's own messages are pushed too: the client may lack them.
+    echo: u64,
+    visibility: Visibility,
+}
+
+impl Position {
+    const fn new(sent: u64, last: u64, echo: u64) -> Self {
+        Self { sent, last, echo, visibility: Visibility::All }
+    }
+
+    /// Skips what a member may not see. They may have left and joined again without this session
+    /// noticing.
+    fn restrict(&mut self, listed: ListedRoom<'_>) {
+        self.visibility = Listed::Room(listed).visibility();
+        self.sent = self.sent.max(self.visibility.first_seq() - 1);
+    }
+}
+
+/// A page to read from the store: seqs `from..=to`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PageRequest {
+    pub conversation: ConversationId,
+    pub from: u64,
+    pub to: u64,
+    /// Above this seq, values with messages of this device only are left out.
+    pub own: (DeviceId, u64),
+    pub visibility: Visibility,
+}
+
+/// The listing of the user's conversations, a frame at a time.
+#[derive(Clone, Debug, Default)]
+struct ConversationScan {
+    /// The last conversation that was listed.
+    after: Option<ConversationId>,
+}
+
+/// The progress of one session's pushes.
+#[derive(Debug)]
+pub(super) struct Delivery {
+    user: UserId,
+    device: DeviceId,
+    /// The client supports rooms; otherwise they are left out.
+    with_rooms: bool,
+    have: BTreeMap<ConversationId, u64>,
+    positions: BTreeMap<ConversationId, Position>,
+    /// Conversations with messages that were not pushed.
+    lagging: BTreeSet<ConversationId>,
+    /// Lagging conversations whose next page is not in the store yet.
+    unwritten: BTreeSet<ConversationId>,
+    /// Lagging conversations whose next page is on servers that do not answer.
+    unreachable: BTreeSet<ConversationId>,
+    /// The conversation whose page is being read. `turn` is where the round robin continues.
+    reading: Option<ConversationId>,
+    turn: ConversationId,
+    scan: Option<ConversationScan>,
+    /// Changed markers to send, merged: up to which seq a user has received and read.
+    marks: BTreeMap<(ConversationId, UserId), (u64, u64)>,
+    /// The first listing is complete: conversations that appear later are new.
+    started: bool,
+}
+
+impl Delivery {
+    /// Starts after the messages that the client has, given by `have`, or after those its user has
+    /// read.
+    #[must_use]
+    pub(super) fn new(
+        user: UserId,
+        device: DeviceId,
+        have: Vec<(ConversationId, u64)>,
+        with_rooms: bool,
+    ) -> Self {
+        Self {
+            user,
+            device,
+            with_rooms,
+            have: have.into_iter().collect(),
+            positions: BTreeMap::new(),
+            lagging: BTreeSet::new(),
+            unwritten: BTreeSet::new(),
+            unreachable: BTreeSet::new(),
+            reading: None,
+            turn: ConversationId::default(),
+            scan: Some(ConversationScan::default()),
+            marks: BTreeMap::new(),
+            started: false,
+        }
+    }
+
+    /// Lists the conversations again and looks for missing messages, because events may have been
+    /// dropped.
+    pub(super) fn catch_up(&mut self) {
+        self.scan = Some(ConversationScan::default());
+        self.unwritten.clear();
+    }
+
+    /// Whether conversations are still being listed.
+    #[must_use]
+    pub(super) fn is_scanning(&self) -> bool {
+        self.scan.is_some()
+    }
+
+    /// Returns the next conversations to list. Fewer than a frame's worth end the listing.
+    pub(super) fn step(&mut self, state: &State) -> Vec<ConversationInfo> {
+        let Some(walk) = &mut self.scan else { return Vec::new() };
+        let after = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
+        let listed = state.listed_after(self.user, after);
+        let listed: Vec<Listed<'_>> = listed.take(limits::CONVERSATIONS_PER_FRAME).collect();
+        walk.after = listed.last().map(Listed::id);
+        let is_last = listed.len() < limits::CONVERSATIONS_PER_FRAME;
+        let infos = listed.into_iter().filter_map(|one| match one {
+            Listed::Direct(direct) => {
+                self.add_direct(direct);
+                Some(info(state, direct))
+            }
+            Listed::Room(_) if !self.with_rooms => None,
+            Listed::Room(room) => {
+                let pushed_from = self.add_room(room);
+                Some(with_start(describe(state, room.room, self.user, true), pushed_from))
+            }
+        });
+        let mut infos: Vec<ConversationInfo> = infos.collect();
+        if is_last {
+            infos.extend(self.forget_left_rooms(state));
+            self.scan = None;
+            self.started = true;
+            self.have.clear();
+        }
+        infos
+    }
+
+    fn add_direct(&mut self, room: &ConversationState) {
+        let id = room.row.id;
+        let last = room.row.last_seq;
+        let read = room.marks.get(&self.user).map_or(0, |(_, read)| *read);
+        let have = if self.started { 0 } else { self.have.get(&id).copied().unwrap_or(read) };
+        self.track(id, have, last);
+    }
+
+    /// Returns the first seq of the room to push. A user who is only invited gets no messages.
+    fn add_room(&mut self, listed: ListedRoom<'_>) -> u64 {
+        let row = &listed.room.row;
+        let member = listed.member;
+        if !member.role.is_present() {
+            self.forget(row.id);
+            return row.last_seq + 1;
+        }
+        let recent = row.last_seq.saturating_sub(limits::ROOM_BACKLOG);
+        let start = match self.have.get(&row.id) {
+            Some(have) if !self.started => *have,
+            // The first message after joining is the note about it.
+            _ if self.started => member.since.saturating_sub(1),
+            _ => member.read.max(recent),
+        };
+        let hidden = Listed::Room(listed).visibility().first_seq() - 1;
+        self.track(row.id, start.max(hidden), row.last_seq);
+        let Some(position) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
+        if row.original.is_some() {
+            // The client learns the seqs of its own messages from the push.
+            position.echo = u64::MAX;
+        }
+        position.restrict(listed);
+        position.sent + 1
+    }
+
+    fn track(&mut self, id: ConversationId, have: u64, last: u64) {
+        let fresh = Position::new(have.min(last), last, last);
+        let position = self.positions.entry(id).or_insert(fresh);
+        position.last = position.last.max(last);
+        if position.sent < position.last {
+            self.lagging.insert(id);
+        }
+    }
+
+    /// Handles a changed room. Returns the first seq to push if the room must be sent to the client
+    /// now; `None` if the listing will cover it, or the client need not know.
+    pub(super) fn on_room(&mut self, listed: ListedRoom<'_>, is_own_role: bool) -> Option<u64> {
+        let id = listed.id();
+        let member = listed.member;
+        let is_listed_later = |scan: &ConversationScan| scan.after.is_none_or(|after| after < id);
+        if !self.with_rooms || self.scan.as_ref().is_some_and(is_listed_later) {
+            return None;
+        }
+        if !member.role.is_present() {
+            self.forget(id);
+            let concerns = is_own_role || member.role == RoomRole::Invited;
+            return concerns.then_some(listed.room.row.last_seq + 1);
+        }
+        let first = member.since.saturating_sub(1);
+        // Messages since the user joined follow as events.
+        let echo = if listed.room.row.original.is_some() { u64::MAX } else { first };
+        let position = self.positions.entry(id).or_insert(Position::new(first, first, echo));
+        position.restrict(listed);
+        position.last = position.last.max(position.sent);
+        Some(position.sent + 1)
+    }
+
+    /// Stops pushing the rooms that the user has left without this session noticing. Returns them.
+    fn forget_left_rooms(&mut self, state: &State) -> Vec<ConversationInfo> {
+        let user = self.user;
+        let rooms = self.positions.keys().filter_map(|id| state.room(*id));
+        let left: Vec<_> = rooms.filter(|room| !room.role(user).is_present()).collect();
+        left.iter().for_each(|room| self.forget(room.row.id));
+        left.into_iter().map(|room| describe(state, room, user, false)).collect()
+    }
+
+    /// Stops pushing a room that the user has left.
+    fn forget(&mut self, id: ConversationId) {
+        self.positions.remove(&id);
+        self.lagging.remove(&id);
+        self.unwritten.remove(&id);
+        self.unreachable.remove(&id);
+    }
+
+    /// Handles a new conversation. Returns it if the client does not know it yet.
+    pub(super) fn on_opened(
+        &mut self,
+        state: &State,
+        id: ConversationId,
+    ) -> Option<ConversationInfo> {
+        let room = state.conversation(id)?;
+        if self.scan.is_some() || self.positions.contains_key(&id) {
+            return None;
+        }
+        self.positions.insert(id, Position::new(0, 0, 0));
+        Some(info(state, room))
+    }
+
+    /// The direct conversation with a user, if it was listed already.
+    pub(super) fn listed_with(&self, state: &State, user: UserId) -> Option<ConversationInfo> {
+        let id = state.direct(self.user, user).filter(|id| self.positions.contains_key(id))?;
+        Some(info(state, state.conversation(id)?))
+    }
+
+    /// Handles new messages. Returns the push if it directly follows the last one, and the user may
+    /// see all of it.
+    pub(super) fn on_posted(&mut self, posted: Posted) -> Option<Bytes> {
+        // If the conversation is not listed yet, the listing will find these messages in the state.
+        let position = self.positions.get_mut(&posted.conversation)?;
+        position.last = position.last.max(posted.last_seq);
+        if posted.last_seq <= position.sent {
+            return None;
+        }
+        self.unwritten.remove(&posted.conversation);
+        let follows = posted.first_seq == position.sent + 1 && self.scan.is_none();
+        if follows && !self.lagging.contains(&posted.conversation) {
+            if posted.only == Some(self.device) {
+                position.sent = posted.last_seq;
+                return None;
+            }
+            let sees_all = posted.oldest_subject.is_none_or(|it| position.visibility.reaches(it));
+            if posted.push.is_some() && sees_all {
+                position.sent = posted.last_seq;
+                return posted.push;
+            }
+        }
+        self.lagging.insert(posted.conversation);
+        None
+    }
+
+    /// Handles delivered and read markers that moved.
+    pub(super) fn on_marked(
+        &mut self,
+        conversation: ConversationId,
+        user: UserId,
+        delivered: u64,
+        read: u64,
+    ) {
+        // The client may not know the conversation: a room that the user has left, or any room.
+        if !self.positions.contains_key(&conversation) {
+            return;
+        }
+        let mark = self.marks.entry((conversation, user)).or_default();
+        *mark = (mark.0.max(delivered), mark.1.max(read));
+    }
+
+    /// Takes the changed markers to send. There are none while conversations are being listed,
+    /// because the client must know a conversation first.
+    pub(super) fn take_marks(&mut self) -> Vec<MarkEntry> {
+        if self.scan.is_some() {
+            return Vec::new();
+        }
+        let marks = std::mem::take(&mut self.marks).into_iter();
+        let marks = marks.map(|((conversation, user), (delivered, read))| MarkEntry {
+            conversation,
+            user: Some(user),
+            delivered,
+            read,
+        });
+        marks.collect()
+    }
+
+    /// The next page to read, one at a time.
+    pub(super) fn page(&mut self) -> Option<PageRequest> {
+        if self.reading.is_some() || self.scan.is_some() {
+            return None;
+        }
+        let able =
+            |id: &&ConversationId| !self.unwritten.contains(id) && !self.unreachable.contains(id);
+        let after = (Bound::Excluded(self.turn), Bound::Unbounded);
+        let next = self.lagging.range(after).find(able);
+        let id = *next.or_else(|| self.lagging.iter().find(able))?;
+        let position = self.positions.get(&id)?;
+        self.reading = Some(id);
+        self.turn = id;
+        let own = (self.device, position.echo);
+        let from = position.sent + 1;
+        let to = position.last;
+        let visibility = position.visibility;
+        Some(PageRequest { conversation: id, from, to, own, visibility })
+    }
+
+    /// Notes that messages up to `upto` were read. Returns how many of these seqs are to be sent: 0
+    /// if the user has left the room meanwhile.
+    pub(super) fn on_page(&mut self, conversation: ConversationId, upto: u64) -> u64 {
+        self.reading = None;
+        let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
+        if upto <= position.sent {
+            // The messages are applied, but not in the store yet. `Posted` follows when they are.
+            self.unwritten.insert(conversation);
+            return 0;
+        }
+        let seqs = upto - position.sent;
+        position.sent = upto;
+        position.last = position.last.max(upto);
+        if position.sent == position.last {
+            self.lagging.remove(&conversation);
+        }
+        seqs
+    }
+
+    /// Whether a page was not in the store yet.
+    #[must_use]
+    pub(super) fn has_unwritten(&self) -> bool {
+        !self.unwritten.is_empty()
+    }
+
+    /// Allows another attempt for pages that were not in the store yet.
+    pub(super) fn retry(&mut self) {
+        self.unwritten.clear();
+    }
+
+    /// Sets a conversation aside, because no server that holds its next page answers.
+    pub(super) fn on_unreachable(&mut self, conversation: ConversationId) {
+        self.reading = None;
+        self.unreachable.insert(conversation);
+    }
+
+    /// Allows another attempt for the conversations that were set aside.
+    pub(super) fn retry_unreachable(&mut self) {
+        self.unreachable.clear();
+    }
+
+    /// Whether everything known was pushed, apart from the conversations that were set aside.
+    #[must_use]
+    pub(super) fn has_pushed_reachable(&self) -> bool {
+        self.scan.is_none() && self.lagging.is_subset(&self.unreachable)
+    }
+
+    /// Whether everything known was pushed.
+    #[must_use]
+    pub(super) fn is_caught_up(&self) -> bool {
+        self.scan.is_none() && self.lagging.is_empty()
+    }
+}
+
+/// A conversation as its members are told about it.
+#[must_use]
+pub fn info(state: &State, room: &ConversationState) -> ConversationInfo {
+    let member = |user: &UserId| {
+        let (delivered, read) = room.marks.get(user).copied().unwrap_or_default();
+        let role = RoomRole::None;
+        Member { user: *user, name: state.name_of(*user), delivered, read, role }
+    };
+    ConversationInfo {
+        id: room.row.id,
+        kind: Kind::Direct,
+        members: room.row.members.iter().map(member).collect(),
+        last_seq: room.row.last_seq,
+        title: String::new(),
+        last_at_ms: room.row.last_at_ms,
+        room: None,
+    }
+}

@@ -1,0 +1,97 @@
+//! Finds the edits, deletions and reactions that would have no effect, before they are submitted.
+//! Apply cannot: it knows who sent a message, but not where, nor whether it was deleted.
+
+use crate::history::{History, HistoryError, Locator};
+use crate::replica::StateReader;
+use rustchat_chat::command::{Send, Target};
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::state::State;
+
+/// An edit, a deletion or a reaction that a client has sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Change {
+    /// Its send number.
+    pub number: u64,
+    pub to: Target,
+    pub kind: u32,
+    /// The message that it changes.
+    pub message: MessageId,
+}
+
+impl Change {
+    pub(super) fn all_in(send: &Send) -> impl Iterator<Item = Self> {
+        send.bodies.iter().zip(send.first_number..).filter_map(|(body, number)| {
+            Some(Self { number, to: send.to, kind: body.kind, message: body.changed()? })
+        })
+    }
+}
+
+/// Makes apply refuse a change, in every format: no message has this ID.
+pub(super) fn void(body: &mut Body) {
+    body.refers_to = Some(MessageId::default());
+}
+
+/// The changes that would have no effect according to what this server has stored, in order. If a
+/// message's holders do not answer, that change and the later ones pass: a deletion must not wait.
+pub(crate) async fn futile(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    changes: &[Change],
+) -> Result<Vec<Change>, HistoryError> {
+    let mut locator = Locator::default();
+    let mut futile = Vec::new();
+    for change in changes {
+        match has_effect(history, state, &mut locator, user, change).await {
+            Ok(true) => {}
+            Ok(false) => futile.push(*change),
+            Err(HistoryError::NoHolder) => break,
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(futile)
+}
+
+async fn has_effect(
+    history: &History,
+    state: &StateReader,
+    locator: &mut Locator,
+    user: UserId,
+    change: &Change,
+) -> Result<bool, HistoryError> {
+    let Change { to, kind, message, .. } = *change;
+    let conversation = match to {
+        Target::Conversation(id) => Some(id),
+        Target::User(other) => state.read(|r| r.state.direct(user, other)),
+    };
+    let Some(id) = conversation else { return Ok(false) };
+    if state.read(|r| is_on_its_way(&r.state, id, message)) {
+        return Ok(true);
+    }
+    let found = locator.find(history, message).await?;
+    Ok(state.read(|r| match found {
+        Some(found) if found.seq > r.state.removed_upto(found.conversation) => {
+            found.conversation == id && found.body.is_affected_by(kind, message)
+        }
+        // Its edits, or its copy in another cluster, may have outlived the message.
+        _ => kind == KIND_DELETION && may_be_gone(&r.state, id, message),
+    }))
+}
+
+/// Whether the message was accepted for this room of another cluster, and has no seq yet.
+fn is_on_its_way(state: &State, room: ConversationId, message: MessageId) -> bool {
+    let sent = state.sent(message.device, message.group);
+    sent.into_iter().flat_map(|sent| &sent.unplaced).any(|range| {
+        let numbers = range.first_number..range.first_number + range.count;
+        range.room == room && range.refusal.is_none() && numbers.contains(&message.number)
+    })
+}
+
+/// Whether retention, or the loss of all copies, may have taken the message from the conversation.
+fn may_be_gone(state: &State, id: ConversationId, message: MessageId) -> bool {
+    let sent = state.sent(message.device, message.group);
+    let is_old = sent.is_some_and(|sent| message.number <= sent.space.last_removed.number);
+    let is_lost = state.shards().incomplete.touches(id, (1, state.last_seq(id).unwrap_or(0)));
+    (is_old && state.removed_upto(id) > 0) || is_lost
+}

@@ -1,0 +1,417 @@
+//! A session after the login: pushes what the client lacks, then new messages, and handles
+//! requests.
+
+use super::delivery::Delivery;
+use super::futile::Change;
+use super::pending_sends::{PendingSends, WindowExceeded, unplaced};
+use super::{Account, Failure, Live, Output, Phase, Query, Session};
+use bytes::Bytes;
+use rustchat_chat::command::{Advance, Command};
+use rustchat_chat::ids::{ConversationId, MessageId, Position, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use rustchat_chat::name::{EVERYBODY, FullName};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::EDITS_FORMAT;
+use rustchat_wire::message::{
+    Ack, ClientMsg, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, SendRun, ServerMsg,
+};
+use std::time::{Duration, Instant};
+
+/// Retry delay for reads of what was applied but is not in the store yet.
+const STORE_RETRY: Duration = Duration::from_millis(20);
+/// Retry delay for reads of history whose holders do not answer.
+const HOLDER_RETRY: Duration = Duration::from_millis(500);
+/// Retry delay for a check of changes that no majority has confirmed.
+const CHECK_RETRY: Duration = Duration::from_millis(500);
+/// Higher message numbers are rejected: no device can have counted that far.
+const LAST_NUMBER: u64 = 1 << 62;
+
+impl Session {
+    pub(super) fn on_caught_up(&mut self) {
+        if let Phase::Waiting { account, have } = &mut self.phase {
+            let account = *account;
+            let have = std::mem::take(have);
+            self.start(account, have);
+        }
+    }
+
+    /// Starts to push, since this server has applied everything that the client has seen.
+    pub(super) fn start(&mut self, account: Account, have: Vec<(ConversationId, u64)>) {
+        let delivery =
+            Box::new(Delivery::new(account.user, account.device, have, self.knows_rooms));
+        self.phase = Phase::Starting { account, delivery };
+        if self.presence.is_watched() {
+            // Before the members of the conversations are looked up, so that no change is missed.
+            self.out.push(Output::WatchPresence(true));
+        }
+    }
+
+    /// Sends the next conversations, or asks for the next page. The driver calls this while the
+    /// output buffer has room, until it returns false.
+    pub(crate) fn advance(&mut self, now: Instant) -> bool {
+        self.ask_for_outcomes(now);
+        let Some(delivery) = self.phase.delivery() else { return false };
+        if delivery.is_scanning() {
+            let infos = self.setup.state.read(|r| delivery.step(&r.state));
+            let over = !delivery.is_scanning();
+            if !infos.is_empty() {
+                self.note_members(&infos);
+                self.send(ServerMsg::Conversations(infos));
+            }
+            if over {
+                match std::mem::replace(&mut self.phase, Phase::Closed) {
+                    Phase::Starting { account, delivery } => self.ready(account, *delivery, now),
+                    phase => self.phase = phase,
+                }
+                self.send_marks();
+            }
+            return true;
+        }
+        match delivery.page() {
+            Some(page) => {
+                self.ask(Query::Page(page));
+                true
+            }
+            None => false,
+        }
+    }
+
+    /// Enters the live phase, once the client has the list of its conversations.
+    fn ready(&mut self, account: Account, delivery: Delivery, now: Instant) {
+        let Account { device, epoch, .. } = account;
+        let (last, unplaced, index, cursor) = self.setup.state.read(|r| {
+            let sent = r.state.sent(device, 0);
+            let last = sent.map_or(0, |sent| sent.last_number);
+            let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
+            let meta = r.state.meta();
+            let positions = vec![Position { group: 0, index: r.applied }];
+            let cursor = Cursor { cluster: meta.cluster, generation: meta.generation, positions };
+            (last, unplaced, r.applied, cursor)
+        });
+        self.send_unplaced(unplaced, index);
+        self.phase = Phase::Live(Box::new(Live {
+            account,
+            sends: PendingSends::new(device, epoch, last, now),
+            delivery,
+            paused_until: None,
+            look_again: None,
+            read_again: None,
+            ask_holders_again: None,
+        }));
+        self.send(ServerMsg::Ready(Ready {
+            sends: vec![(0, last)],
+            window: limits::WINDOW_MESSAGES,
+            window_bytes: limits::WINDOW_BYTES,
+            cursor,
+        }));
+        self.begin_presence(now);
+    }
+
+    /// Sends the outcomes of messages that were accepted for rooms of other clusters.
+    pub(super) fn send_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: u64) {
+        let last = |run: &OutcomeRun| run.first_number + u64::from(run.count) - 1;
+        // Clients that do not know rooms could not read it.
+        let upto = outcomes.iter().map(last).max().filter(|_| self.knows_rooms);
+        let Some(upto) = upto else { return };
+        self.send(ServerMsg::Ack(Ack { group: 0, upto, outcomes, expected: None, index }));
+    }
+
+    pub(super) fn on_live_message(&mut self, account: Account, message: ClientMsg, now: Instant) {
+        match message {
+            ClientMsg::Send { runs, confirmed } => self.on_send(runs, confirmed, now),
+            ClientMsg::Mark(marks) => self.on_mark(account.user, &marks),
+            ClientMsg::Fetch(fetch) => self.on_fetch(account.user, fetch),
+            ClientMsg::FetchMessage { request, conversation, message } => {
+                self.on_fetch_message(account.user, request, conversation, message);
+            }
+            ClientMsg::Lookup { request, name } => self.on_lookup(account.user, request, &name),
+            ClientMsg::NewToken { request, token } => {
+                self.on_new_token(account, request, token, now)
+            }
+            ClientMsg::IrcAccess { request } => {
+                self.request(request, Query::IrcAccess { request, user: account.user })
+            }
+            ClientMsg::Devices { request } => self.on_devices(account, request),
+            ClientMsg::Revoke { request, device } => self.on_revoke(account, request, device, now),
+            ClientMsg::Certify { request } => self.on_certify(account, request),
+            ClientMsg::ChangePassword(wanted) => self.on_change_password(account.user, wanted),
+            ClientMsg::ChangeRoom { request, room, action } => {
+                self.on_change_room(account, (request, room, action), now);
+            }
+            ClientMsg::Rooms { request, search, after } => {
+                self.on_rooms(account.user, request, &search, &after);
+            }
+            ClientMsg::Members { request, room, after } => {
+                self.on_members(account.user, request, room, after);
+            }
+            ClientMsg::Search(wanted) => self.on_search(account.user, wanted),
+            ClientMsg::StopSearch { request } => self.out.push(Output::StopSearch(request)),
+            ClientMsg::SetPresence { visible, others } => {
+                self.on_set_presence(account, visible, others);
+            }
+            ClientMsg::Writing(conversation) => self.on_writing((conversation, account.user), now),
+            _ => self.reject("this message is not allowed at this point"),
+        }
+    }
+
+    fn on_send(&mut self, runs: Vec<SendRun>, confirmed: u64, now: Instant) {
+        let Phase::Live(live) = &mut self.phase else {
+            return self.reject("messages may be sent once the server is ready");
+        };
+        let bad = |run: &SendRun| {
+            run.group != 0 || run.first_number == 0 || run.first_number > LAST_NUMBER
+        };
+        if runs.iter().any(bad) {
+            return self.reject("a run has an invalid group or number");
+        }
+        // In an older format, edits, deletions and reactions would be stored as ordinary messages,
+        // and get another meaning after the upgrade.
+        let has_changes = runs.iter().any(|run| run.bodies.iter().any(Body::is_change));
+        if has_changes && self.setup.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
+            let refusal = Refusal::NoEditsYet;
+            let text = Refusal::NoEditsYet.to_string();
+            return self.end(ServerMsg::Refused { request: 0, refusal, text });
+        }
+        match live.sends.take(runs, confirmed, now) {
+            Ok(()) => self.pump(now),
+            Err(WindowExceeded) => self.reject("more was sent than the window allows"),
+        }
+    }
+
+    fn on_mark(&mut self, user: UserId, marks: &[MarkEntry]) {
+        let advances: Vec<Advance> = self.setup.state.read(|r| {
+            let advance = |mark: &MarkEntry| {
+                let known = r.state.markers(user, mark.conversation)?;
+                let delivered = mark.delivered.min(known.last);
+                let read = mark.read.min(known.last);
+                let is_news = (delivered > known.delivered && known.is_shared) || read > known.read;
+                is_news.then_some(Advance {
+                    user,
+                    conversation: mark.conversation,
+                    delivered,
+                    read,
+                })
+            };
+            marks.iter().filter_map(advance).collect()
+        });
+        if !advances.is_empty() {
+            self.out.push(Output::Marks(advances));
+        }
+    }
+
+    fn on_fetch(&mut self, user: UserId, fetch: Fetch) {
+        if fetch.request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        let id = fetch.conversation;
+        match self.setup.state.read(|r| r.state.visibility(user, id)) {
+            Err(refusal) => self.refuse(fetch.request, refusal, ""),
+            Ok(visibility) => {
+                let fetch = Fetch { from: fetch.from.max(visibility.first_seq()), ..fetch };
+                self.request(fetch.request, Query::History(user, fetch));
+            }
+        }
+    }
+
+    fn on_fetch_message(
+        &mut self,
+        user: UserId,
+        request: u32,
+        conversation: ConversationId,
+        message: MessageId,
+    ) {
+        if request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        match self.setup.state.read(|r| r.state.visibility(user, conversation)) {
+            Err(refusal) => self.refuse(request, refusal, ""),
+            Ok(visibility) => {
+                let first = visibility.first_seq();
+                let query = Query::Message { request, conversation, message, user, first };
+                self.request(request, query);
+            }
+        }
+    }
+
+    fn on_lookup(&mut self, user: UserId, request: u32, name: &str) {
+        if request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        if let Some((EVERYBODY, alias)) = name.trim().split_once('@')
+            && self.knows_rooms
+        {
+            return self.on_lookup_everybody(request, &alias.to_ascii_lowercase());
+        }
+        match FullName::fold(name) {
+            Err(error) => self.refuse(request, Refusal::NameInvalid, error.to_string()),
+            Ok(name) => self.request(request, Query::Lookup { request, name, user }),
+        }
+    }
+
+    /// Finds the ID that stands for all users of another cluster.
+    fn on_lookup_everybody(&mut self, request: u32, alias: &str) {
+        let found = self.setup.state.read(|r| {
+            let link = r.state.link_by_alias(alias).filter(|link| link.is_open())?;
+            let user = UserId { cluster: link.cluster, number: 0 };
+            Some((user, r.state.name_of(user)))
+        });
+        match found {
+            Some((user, name)) => {
+                self.send(ServerMsg::Found { request, user, name, conversation: None });
+            }
+            None => self.refuse(request, Refusal::NotLinked, ""),
+        }
+    }
+
+    fn on_certify(&mut self, account: Account, request: u32) {
+        let Account { user, device, .. } = account;
+        self.request(request, Query::Certify { request, user, device });
+    }
+
+    fn request(&mut self, request: u32, query: Query) {
+        if self.admit(request) {
+            self.ask(query);
+        }
+    }
+
+    /// Counts a request, or refuses it if too many are open.
+    pub(super) fn admit(&mut self, request: u32) -> bool {
+        if request == 0 {
+            self.reject("request numbers start at 1");
+            return false;
+        }
+        if self.requests >= limits::REQUESTS {
+            self.refuse(request, Refusal::Overloaded, "");
+            return false;
+        }
+        self.requests += 1;
+        true
+    }
+
+    pub(super) fn on_page(
+        &mut self,
+        conversation: ConversationId,
+        result: Result<(Vec<Bytes>, u64), Failure>,
+        now: Instant,
+    ) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        match result {
+            Ok((pushes, upto)) => {
+                let seqs = live.delivery.on_page(conversation, upto);
+                if live.delivery.has_unwritten() {
+                    live.read_again = Some(now + STORE_RETRY);
+                }
+                if seqs > 0 {
+                    self.pushed += seqs;
+                    pushes.into_iter().for_each(|push| self.send_encoded(push));
+                }
+            }
+            Err(Failure::NoHolder) => {
+                live.delivery.on_unreachable(conversation);
+                live.ask_holders_again.get_or_insert(now + HOLDER_RETRY);
+            }
+            Err(_) => self.close_with("this server cannot read its store now"),
+        }
+    }
+
+    pub(super) fn on_opened(&mut self, conversation: ConversationId) {
+        let Some(delivery) = self.phase.delivery() else { return };
+        let info = self.setup.state.read(|r| delivery.on_opened(&r.state, conversation));
+        if let Some(info) = info {
+            self.note_members(std::slice::from_ref(&info));
+            self.send(ServerMsg::Conversations(vec![info]));
+        }
+    }
+
+    /// Describes the conversation with a user again, so that the client has their present name.
+    pub(super) fn on_renamed(&mut self, user: UserId) {
+        let Some(delivery) = self.phase.delivery() else { return };
+        if let Some(info) = self.setup.state.read(|r| delivery.listed_with(&r.state, user)) {
+            self.send(ServerMsg::Conversations(vec![info]));
+        }
+    }
+
+    pub(super) fn on_expected(&mut self, next: u64, index: u64, now: Instant) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        let device = live.account.device;
+        let full = self.setup.state.read(|r| {
+            r.state.sent(device, 0).is_some_and(|sent| sent.refusals.len() >= limits::REFUSALS)
+        });
+        live.sends.on_expected(next, full, index, now);
+    }
+
+    /// Looks up outcomes whose events this session did not get.
+    fn ask_for_outcomes(&mut self, now: Instant) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        if live.look_again.is_some_and(|at| now < at) {
+            return;
+        }
+        live.look_again = None;
+        let device = live.account.device;
+        if let Some((from, to)) = live.sends.wanted() {
+            self.ask(Query::Outcomes { device, from, to });
+        }
+    }
+
+    pub(super) fn on_outcomes(
+        &mut self,
+        result: Result<(Vec<OutcomeRun>, u64, u64), Failure>,
+        now: Instant,
+    ) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        match result {
+            Ok((runs, upto, index)) => {
+                if !live.sends.on_looked_up(runs, upto, index) {
+                    live.look_again = Some(now + STORE_RETRY);
+                }
+                self.pump(now);
+            }
+            Err(Failure::NoHolder) => {
+                live.sends.on_looked_up(Vec::new(), 0, 0);
+                live.look_again = Some(now + HOLDER_RETRY);
+            }
+            Err(_) => self.close_with("this server cannot read its store now"),
+        }
+    }
+
+    pub(super) fn on_futile(&mut self, result: Result<Vec<Change>, Failure>, now: Instant) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        match result {
+            Ok(futile) => live.sends.on_checked(&futile),
+            Err(Failure::NoQuorum) => {
+                live.sends.check_again();
+                live.paused_until = Some(now + CHECK_RETRY);
+            }
+            Err(_) => return self.close_with("this server cannot read its store now"),
+        }
+        self.pump(now);
+    }
+
+    /// Submits sends that are due, and acknowledges those with an outcome.
+    pub(super) fn pump(&mut self, now: Instant) {
+        self.ask_for_outcomes(now);
+        let Phase::Live(live) = &mut self.phase else { return };
+        if live.paused_until.is_none_or(|at| now >= at) {
+            live.paused_until = None;
+            let changes = live.sends.unchecked();
+            if !changes.is_empty() {
+                self.out.push(Output::Ask(Query::Futile(live.account.user, changes)));
+            }
+            let commands = live.sends.submissions(now).into_iter().map(Command::Send);
+            self.out.extend(commands.map(Output::Submit));
+        }
+        if let Some(ack) = live.sends.ack(0) {
+            self.warn_of_disabled_recipients(&ack);
+            self.send(ServerMsg::Ack(ack));
+        }
+    }
+
+    /// Sends changed markers, once the client knows the conversations.
+    pub(super) fn send_marks(&mut self) {
+        let Phase::Live(live) = &mut self.phase else { return };
+        for part in live.delivery.take_marks().chunks(limits::MARKS_PER_COMMAND) {
+            self.send(ServerMsg::Marked(part.to_vec()));
+        }
+    }
+}

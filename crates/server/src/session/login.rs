@@ -1,0 +1,602 @@
+//! A session up to the login: hello, redirect, registration and authentication.
+
+use super::audit::LoginResult;
+use super::signature;
+use super::{Account, Failure, Output, PeerKind, Phase, Query, Session, Verified};
+use crate::backup::succession::{self, is_copy};
+use crate::replica::AppliedState;
+use bytes::Bytes;
+use rustchat_chat::command::{AddDevice, Attach, Command, Register};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::name::UserName;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::EDITS_FORMAT;
+use rustchat_wire::message::{
+    ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
+    HAS_SEARCH, HAS_TOKENS, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, WARNINGS,
+    Welcome,
+};
+use rustchat_wire::proof::login;
+use rustchat_wire::{self as wire, invitation};
+use std::time::{Duration, Instant};
+
+/// A registration or login without an outcome after this time is submitted again.
+const RESUBMIT: Duration = Duration::from_secs(1);
+
+/// An attempt to log in or register.
+#[derive(Debug)]
+pub(super) enum Attempt {
+    /// None is in progress.
+    None,
+    /// This server would refuse the registration. Waits for a quorum read, since its state may be
+    /// behind.
+    Registering { name: UserName, credentials: Credentials },
+    /// The registration is refused. Only a client with the right password learns that the name is
+    /// taken, and then logs in.
+    Refusing(Refusal),
+    /// Hashes a new user's password.
+    Hashing { name: UserName, credentials: Credentials },
+    /// Checks a known user's password. `wrong` is the answer if it is wrong.
+    Verifying { name: UserName, key: Option<PublicKey>, wrong: Refusal },
+    /// This server does not accept the token. Waits for a quorum read, since its state may be
+    /// behind.
+    Token(TokenProof),
+    /// The command was submitted to Raft.
+    Proposed(Box<ProposedLogin>),
+}
+
+/// A login with a token instead of a password.
+#[derive(Debug)]
+pub(super) struct TokenProof {
+    name: String,
+    /// The hash of the token.
+    hash: blake3::Hash,
+    /// Made with the device's key, if it has one.
+    signature: Bytes,
+}
+
+/// A registration or login that was submitted to Raft.
+#[derive(Debug)]
+pub(super) struct ProposedLogin {
+    command: Command,
+    session: LoginId,
+    /// The device's new token; empty after a login with a token.
+    token: Bytes,
+    name: UserName,
+    /// Set for a registration: if the name is taken, it may be the client's own.
+    credentials: Option<Credentials>,
+    /// When to submit the command again.
+    again: Instant,
+}
+
+impl Session {
+    pub(super) fn on_login_message(&mut self, message: ClientMsg, now: Instant) {
+        self.note_claimed_name(&message);
+        match (&self.phase, message) {
+            (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
+            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for.is_some() => {
+                self.reject("through another cluster a device logs in with its token only");
+            }
+            (&Phase::Login { device, attempt: Attempt::None }, ClientMsg::Register(c)) => {
+                self.on_register(device, c);
+            }
+            (&Phase::Login { device, attempt: Attempt::None }, ClientMsg::Login(c)) => {
+                self.on_login(device, c);
+            }
+            (
+                &Phase::Login { device, attempt: Attempt::None },
+                ClientMsg::Token { name, token, signature },
+            ) => {
+                let proof = TokenProof { name, hash: blake3::hash(&token), signature };
+                self.on_token(device, proof, now);
+            }
+            (&Phase::Authenticated(account), ClientMsg::Resume { cursor, have }) => {
+                self.on_resume(account, &cursor, have, now);
+            }
+            _ => self.reject("this message is not allowed at this point"),
+        }
+    }
+
+    fn on_hello(&mut self, hello: &Hello) {
+        if hello.min > wire::VERSION || hello.max < wire::VERSION {
+            let text = format!("this server speaks version {} of the protocol", wire::VERSION);
+            let refusal = Refusal::Version;
+            return self.end(ServerMsg::Refused { request: 0, refusal, text });
+        }
+        let identity = self.setup.state.identity();
+        if let (Some(wanted), Some((cluster, _))) = (hello.cluster, identity)
+            && wanted != cluster
+            && hello.purpose != Purpose::Visit
+            && !self.succeeds(cluster, wanted)
+        {
+            return;
+        }
+        self.knows_rooms = hello.features & ROOMS != 0;
+        self.knows_edits = hello.features & EDITS != 0;
+        self.knows_accounts = hello.features & ACCOUNTS != 0;
+        self.knows_warnings = hello.features & WARNINGS != 0;
+        self.presence.watch(hello.features & PRESENCE != 0);
+        match hello.purpose {
+            purpose if self.relayed_for.is_some() && purpose != Purpose::Chat => {
+                self.reject("connections through another cluster are for chat only");
+            }
+            Purpose::Where => self.ask(Query::Where),
+            Purpose::Status => self.ask(Query::Status(hello.events_after)),
+            Purpose::Link | Purpose::Visit | Purpose::Admin if identity.is_none() => {
+                self.close_with(&self.waiting_for());
+            }
+            Purpose::Link => self.hand_off(PeerKind::Cluster, hello.features),
+            Purpose::Admin => self.hand_off(PeerKind::Operator, 0),
+            Purpose::Visit => {
+                self.phase = Phase::Locating { device: None };
+                self.ask(Query::Destination { placed: hello.placed });
+            }
+            Purpose::Chat if hello.device.is_none() => self.reject("the hello names no device"),
+            Purpose::Chat if identity.is_none() => self.close_with(&self.waiting_for()),
+            Purpose::Chat => {
+                self.phase = Phase::Locating { device: hello.device };
+                let placed = hello.placed || self.relayed_for.is_some();
+                self.ask(Query::Destination { placed });
+            }
+        }
+    }
+
+    /// Whether this cluster replaces the one that the client wants. If not, tells the client so.
+    fn succeeds(&mut self, own: ClusterId, wanted: ClusterId) -> bool {
+        let name = &self.setup.cluster_name;
+        let restored = self.setup.state.read(|r| r.state.meta().former.contains(&wanted));
+        if !restored {
+            let text = format!("this is the cluster {name} ({own})");
+            let refusal = Refusal::WrongCluster;
+            self.end(ServerMsg::Refused { request: 0, refusal, text });
+        } else if is_copy(own) {
+            // Not `Refused`: older clients would then log in here as new devices.
+            let text = format!(
+                "this is a copy of {name}, restored from a backup: log in with --cluster {own}"
+            );
+            self.close_with(&text);
+        }
+        restored && !is_copy(own)
+    }
+
+    pub(super) fn waiting_for(&self) -> String {
+        let live = self.cluster.live;
+        let voters = self.cluster.voters;
+        format!("no leader: {live} of {voters} servers are up")
+    }
+
+    /// `asked` are the features of the hello that concern the welcome.
+    pub(super) fn send_welcome(&mut self, asked: u64) {
+        self.welcome_identity = self.setup.state.identity();
+        let (cluster, generation) = self.welcome_identity.unwrap_or_default();
+        let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
+        let (began_ms, mut former) = self.setup.state.read(meta);
+        if asked & wire::link::ALL_FORMER_IDS == 0 {
+            former.drain(..former.len().saturating_sub(limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS));
+        }
+        let features = self.features();
+        self.sent_features = features;
+        self.send(ServerMsg::Welcome(Welcome {
+            version: wire::VERSION,
+            features,
+            cluster,
+            cluster_name: self.setup.cluster_name.clone(),
+            generation,
+            seat: self.setup.node_id,
+            servers: self.setup.servers.clone(),
+            state: self.cluster,
+            began_ms,
+            former,
+            challenge: self.challenge(),
+        }));
+    }
+
+    /// The feature flags that a welcome would have now.
+    fn features(&self) -> u64 {
+        let (cluster, former, format) = self.setup.state.read(|r| {
+            let meta = r.state.meta();
+            (meta.cluster, meta.former.clone(), meta.format)
+        });
+        let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
+        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits;
+        self.setup.features | succession::features(cluster, &former) | known
+    }
+
+    /// Tells the client once all servers are upgraded, so that it may edit messages.
+    pub(super) fn send_features(&mut self) {
+        if self.knows_edits && self.sent_features & HAS_EDITS == 0 {
+            let features = self.features();
+            if features != self.sent_features {
+                self.sent_features = features;
+                self.send(ServerMsg::Features(features));
+            }
+        }
+    }
+
+    /// Refuses a login attempt. The client may try again.
+    fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
+        self.note_failed_login(LoginResult::Refused(refusal));
+        self.refuse(0, refusal, text);
+    }
+
+    fn named(&mut self, credentials: &Credentials) -> Option<UserName> {
+        if !(1..=limits::PASSWORD_BYTES).contains(&credentials.password.len()) {
+            let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
+            self.refuse_login(Refusal::BadCredentials, text);
+            return None;
+        }
+        match UserName::fold(&credentials.name) {
+            Ok(name) => Some(name),
+            Err(error) => {
+                self.refuse_login(Refusal::NameInvalid, error.to_string());
+                None
+            }
+        }
+    }
+
+    fn on_register(&mut self, device: DeviceId, credentials: Credentials) {
+        let Some(name) = self.named(&credentials) else { return };
+        if self.may_register(&credentials).is_ok() {
+            return self.continue_registration(device, name, credentials);
+        }
+        self.phase = Phase::Login { device, attempt: Attempt::Registering { name, credentials } };
+        self.ask(Query::Barrier);
+    }
+
+    fn may_register(&self, credentials: &Credentials) -> Result<(), Refusal> {
+        let invite = invite_hash(&credentials.invite);
+        self.setup.state.read(|r| r.state.may_register(invite))
+    }
+
+    fn hash(&mut self, device: DeviceId, name: UserName, credentials: Credentials) {
+        self.ask(Query::Hash(credentials.password.clone()));
+        self.phase = Phase::Login { device, attempt: Attempt::Hashing { name, credentials } };
+    }
+
+    fn continue_registration(
+        &mut self,
+        device: DeviceId,
+        name: UserName,
+        credentials: Credentials,
+    ) {
+        let owner = self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id));
+        match (self.may_register(&credentials), owner) {
+            (Ok(()), None) => self.hash(device, name, credentials),
+            (Ok(()), Some(owner)) => self.on_name_taken(device, name, owner, credentials),
+            (Err(refusal), Some(owner)) if self.is_device_of(device, owner) => {
+                self.verify(device, name, credentials, refusal);
+            }
+            (Err(refusal), _) => {
+                self.ask(Query::Verify { name, password: credentials.password });
+                self.phase = Phase::Login { device, attempt: Attempt::Refusing(refusal) };
+            }
+        }
+    }
+
+    fn is_device_of(&self, device: DeviceId, user: UserId) -> bool {
+        self.setup.state.read(|r| r.state.device(device).is_some_and(|d| d.row.user == user))
+    }
+
+    /// If the name is taken by the device's own user, the answer to its registration was lost:
+    /// treats it as a login.
+    fn on_name_taken(
+        &mut self,
+        device: DeviceId,
+        name: UserName,
+        owner: UserId,
+        credentials: Credentials,
+    ) {
+        if self.is_device_of(device, owner) {
+            self.verify(device, name, credentials, Refusal::NameTaken);
+        } else {
+            self.refuse_login(Refusal::NameTaken, "");
+        }
+    }
+
+    fn on_login(&mut self, device: DeviceId, credentials: Credentials) {
+        let Some(name) = self.named(&credentials) else { return };
+        self.verify(device, name, credentials, Refusal::BadCredentials);
+    }
+
+    fn verify(
+        &mut self,
+        device: DeviceId,
+        name: UserName,
+        credentials: Credentials,
+        wrong: Refusal,
+    ) {
+        let Credentials { password, key, .. } = credentials;
+        self.ask(Query::Verify { name: name.clone(), password });
+        self.phase = Phase::Login { device, attempt: Attempt::Verifying { name, key, wrong } };
+    }
+
+    /// Takes the attempt in progress. The client may then try again.
+    fn take_attempt(&mut self) -> Option<(DeviceId, Attempt)> {
+        let Phase::Login { device, attempt } = &mut self.phase else { return None };
+        Some((*device, std::mem::replace(attempt, Attempt::None)))
+    }
+
+    /// Answers a login attempt that cannot be decided now.
+    fn defer_login(&mut self, failure: Failure) {
+        match failure {
+            Failure::Busy(retry_after_ms) => self.send(ServerMsg::Busy { retry_after_ms }),
+            Failure::NoQuorum => self.close_with(&self.waiting_for()),
+            Failure::NoHolder | Failure::Failed => {
+                self.close_with("this server cannot handle logins now")
+            }
+        }
+    }
+
+    pub(super) fn on_hashed(&mut self, result: Result<(String, [u8; 32]), Failure>, now: Instant) {
+        let Some((device, Attempt::Hashing { name, credentials })) = self.take_attempt() else {
+            return;
+        };
+        match result {
+            Err(failure) => self.defer_login(failure),
+            Ok((password_hash, token)) => {
+                let session = LoginId(self.unique());
+                let command = Command::Register(Register {
+                    name: name.as_str().to_owned(),
+                    password_hash,
+                    device,
+                    token_hash: *blake3::hash(&token).as_bytes(),
+                    device_key: key_bytes(credentials.key),
+                    session,
+                    invite: invite_hash(&credentials.invite),
+                });
+                let token = Bytes::copy_from_slice(&token);
+                let credentials = Some(credentials);
+                let again = now + RESUBMIT;
+                let login = ProposedLogin { command, session, token, name, credentials, again };
+                self.propose(device, login);
+            }
+        }
+    }
+
+    pub(super) fn on_verified(&mut self, result: Result<Option<Verified>, Failure>, now: Instant) {
+        let Some((device, attempt)) = self.take_attempt() else { return };
+        match (attempt, result) {
+            (_, Err(busy @ Failure::Busy(_))) => {
+                self.note_failed_login(LoginResult::Deferred);
+                self.defer_login(busy);
+            }
+            (_, Err(failure)) => self.defer_login(failure),
+            (Attempt::Verifying { wrong, .. } | Attempt::Refusing(wrong), Ok(None)) => {
+                self.refuse_login(wrong, "");
+            }
+            (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
+            (Attempt::Verifying { name, key, .. }, Ok(Some(verified))) => {
+                let Verified { user, passwords, token } = verified;
+                let session = LoginId(self.unique());
+                let command = Command::AddDevice(AddDevice {
+                    user,
+                    device,
+                    token_hash: *blake3::hash(&token).as_bytes(),
+                    device_key: key_bytes(key),
+                    session,
+                    after: self.epoch(device),
+                    passwords,
+                });
+                let token = Bytes::copy_from_slice(&token);
+                let credentials = None;
+                let again = now + RESUBMIT;
+                let login = ProposedLogin { command, session, token, name, credentials, again };
+                self.propose(device, login);
+            }
+            _ => {}
+        }
+    }
+
+    /// The device's epoch, as far as this server knows.
+    fn epoch(&self, device: DeviceId) -> u64 {
+        self.setup.state.read(|r| r.state.device(device).map_or(0, |known| known.row.epoch))
+    }
+
+    fn propose(&mut self, device: DeviceId, login: ProposedLogin) {
+        self.out.push(Output::BeginLogin(device));
+        self.out.push(Output::Submit(login.command.clone()));
+        self.phase = Phase::Login { device, attempt: Attempt::Proposed(Box::new(login)) };
+    }
+
+    fn proposed_login(&mut self) -> Option<&mut ProposedLogin> {
+        match &mut self.phase {
+            Phase::Login { attempt: Attempt::Proposed(login), .. } => Some(login),
+            _ => None,
+        }
+    }
+
+    /// Takes the login that was submitted to Raft, if it has this ID.
+    fn take_proposed_login(&mut self, session: LoginId) -> Option<(DeviceId, ProposedLogin)> {
+        let Phase::Login { device, attempt } = &mut self.phase else { return None };
+        match std::mem::replace(attempt, Attempt::None) {
+            Attempt::Proposed(login) if login.session == session => Some((*device, *login)),
+            other => {
+                *attempt = other;
+                None
+            }
+        }
+    }
+
+    /// Submits a registration or login again that may be lost.
+    pub(super) fn submit_login(&mut self, now: Instant) {
+        let Some(login) = self.proposed_login() else { return };
+        if now >= login.again {
+            login.again = now + RESUBMIT;
+            let command = login.command.clone();
+            self.out.push(Output::Submit(command));
+        }
+    }
+
+    /// Sets when to submit the registration or login again, after Raft has rejected or may have
+    /// lost it.
+    pub(super) fn submit_login_at(&mut self, at: Instant) {
+        if let Some(login) = self.proposed_login() {
+            login.again = at;
+        }
+    }
+
+    pub(super) fn login_tick(&self) -> Option<Instant> {
+        match &self.phase {
+            Phase::Login { attempt: Attempt::Proposed(login), .. } => Some(login.again),
+            _ => None,
+        }
+    }
+
+    /// Finds a finished login in the state after its event was dropped.
+    pub(super) fn check_login(&mut self) {
+        let Phase::Login { device, attempt: Attempt::Proposed(login) } = &self.phase else {
+            return;
+        };
+        let device = *device;
+        let session = login.session;
+        let found = self.setup.state.read(|r| {
+            let row = &r.state.device(device).filter(|d| d.row.session == session)?.row;
+            Some((row.user, row.epoch))
+        });
+        if let Some((user, epoch)) = found {
+            self.on_attached(session, user, epoch);
+        }
+    }
+
+    pub(super) fn on_attached(&mut self, session: LoginId, user: UserId, epoch: u64) {
+        let Some((device, login)) = self.take_proposed_login(session) else { return };
+        // Only a welcome tells the client that its positions are from before a recovery.
+        if self.welcome_identity != self.setup.state.identity() {
+            return self.close_with("the cluster was recovered during the login");
+        }
+        let token = login.token;
+        let name = login.name.as_str().to_owned();
+        let result = match login.command {
+            Command::Register(_) => LoginResult::Registered,
+            Command::AddDevice(_) => LoginResult::WithPassword,
+            _ => LoginResult::WithToken,
+        };
+        self.note_login(name.clone(), result);
+        self.phase = Phase::Authenticated(Account { user, device, epoch });
+        self.out.push(Output::FinishLogin { user, device, epoch });
+        self.send(ServerMsg::Authenticated { user, name, token });
+    }
+
+    pub(super) fn on_device_refused(&mut self, session: LoginId, refusal: Refusal) {
+        let Some((device, login)) = self.take_proposed_login(session) else { return };
+        if refusal == Refusal::Overtaken {
+            // A client that still wants to log in reconnects. One that has gone to another server
+            // does not.
+            return self.close_with("another login of this device came first");
+        }
+        let ProposedLogin { name, credentials, .. } = login;
+        let owner = self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id));
+        match (refusal, owner, credentials) {
+            (Refusal::NameTaken, Some(owner), Some(credentials)) => {
+                self.on_name_taken(device, name, owner, credentials);
+            }
+            _ => self.refuse_login(refusal, ""),
+        }
+    }
+
+    /// A valid token is submitted to Raft at once, and apply makes the final decision. A token that
+    /// looks invalid is checked again after a quorum read, since it may be newer than this server's
+    /// state.
+    fn on_token(&mut self, device: DeviceId, proof: TokenProof, now: Instant) {
+        match self.verify_token(device, &proof) {
+            Ok(name) => self.attach(device, name, proof.hash, now),
+            Err(_) => {
+                self.phase = Phase::Login { device, attempt: Attempt::Token(proof) };
+                self.ask(Query::Barrier);
+            }
+        }
+    }
+
+    pub(super) fn on_barrier(&mut self, result: Result<(), Failure>, now: Instant) {
+        let Some((device, attempt)) = self.take_attempt() else { return };
+        let proof = match (attempt, result) {
+            (Attempt::Token(_) | Attempt::Registering { .. }, Err(failure)) => {
+                return self.defer_login(failure);
+            }
+            (Attempt::Registering { name, credentials }, Ok(())) => {
+                return self.continue_registration(device, name, credentials);
+            }
+            (Attempt::Token(proof), Ok(())) => proof,
+            _ => return,
+        };
+        match self.verify_token(device, &proof) {
+            Ok(name) => self.attach(device, name, proof.hash, now),
+            Err(refusal @ Refusal::UnknownDevice) => self.refuse_login(refusal, ""),
+            Err(refusal) => self.refuse_login(refusal, "the device's token is not valid"),
+        }
+    }
+
+    /// The user that the token belongs to, as far as this server knows.
+    fn verify_token(&self, device: DeviceId, proof: &TokenProof) -> Result<UserName, Refusal> {
+        let challenge = self.challenge();
+        self.setup.state.read(|r| {
+            let row = &r.state.device(device).ok_or(Refusal::UnknownDevice)?.row;
+            // A relayed client must be a device with a key, of the user that the other cluster
+            // named.
+            let meant = self.relayed_for.is_none_or(|user| user == row.user && !row.key.is_empty());
+            if row.revoked || !meant {
+                return Err(Refusal::UnknownDevice);
+            }
+            let owner = &r.state.user(row.user).ok_or(Refusal::UnknownDevice)?.name;
+            // `blake3::Hash` compares in constant time.
+            let right = blake3::Hash::from_bytes(row.token_hash) == proof.hash;
+            let text = login(r.state.meta().cluster, device, &challenge);
+            let proven = right
+                && owner.as_str() == proof.name
+                && signature::verify(&row.key, &text, &proof.signature);
+            proven.then(|| owner.clone()).ok_or(Refusal::BadCredentials)
+        })
+    }
+
+    /// What the client of this connection must sign.
+    pub(super) fn challenge(&self) -> Challenge {
+        *blake3::keyed_hash(&self.seed, b"challenge").as_bytes()
+    }
+
+    fn attach(&mut self, device: DeviceId, name: UserName, hash: blake3::Hash, now: Instant) {
+        let session = LoginId(self.unique());
+        let command = Command::Attach(Attach {
+            device,
+            token_hash: *hash.as_bytes(),
+            session,
+            after: self.epoch(device),
+        });
+        let token = Bytes::new();
+        let credentials = None;
+        let again = now + RESUBMIT;
+        let login = ProposedLogin { command, session, token, name, credentials, again };
+        self.propose(device, login);
+    }
+
+    fn on_resume(
+        &mut self,
+        account: Account,
+        cursor: &Cursor,
+        have: Vec<(ConversationId, u64)>,
+        now: Instant,
+    ) {
+        self.deadline = now + limits::LOGIN_TIME;
+        let fresh = cursor.cluster == ClusterId::default();
+        let ours = self.setup.state.identity() == Some((cursor.cluster, cursor.generation));
+        // Positions in another cluster, or in a state before a restore, mean nothing here.
+        let have = if ours { have } else { Vec::new() };
+        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
+        let seen = seen.filter(|_| ours && !fresh).unwrap_or(0);
+        let behind = self.setup.state.read(|r| r.applied < seen);
+        if behind {
+            self.phase = Phase::Waiting { account, have };
+            self.ask(Query::Applied(seen));
+        } else {
+            self.start(account, have);
+        }
+    }
+}
+
+fn key_bytes(key: Option<PublicKey>) -> Bytes {
+    key.map(|key| Bytes::copy_from_slice(&key)).unwrap_or_default()
+}
+
+fn invite_hash(code: &str) -> Option<[u8; 32]> {
+    (!code.is_empty()).then(|| invitation::hash(code))
+}

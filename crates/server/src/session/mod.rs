@@ -1,0 +1,599 @@
+//! One client's session, sans-IO: it turns frames, events and answers into outputs. It reads the
+//! replicated state directly, and sends a query for everything that takes time.
+
+mod account;
+mod audit;
+mod delivery;
+mod futile;
+mod live;
+mod login;
+mod output;
+mod pending_sends;
+mod presence;
+pub(super) mod queries;
+mod redirect;
+mod rooms;
+mod search;
+mod signature;
+pub(super) mod task;
+#[cfg(test)]
+mod tests;
+mod warnings;
+
+pub(crate) use delivery::PageRequest;
+pub use output::Failure;
+pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
+pub(crate) use pending_sends::{refused, unplaced};
+
+use super::hub::{SessionEvent, SessionEvents};
+use super::presence::Presence;
+use super::replica::StateReader;
+use account::PendingChange;
+use audit::LoginAttempt;
+use bytes::Bytes;
+use delivery::Delivery;
+use login::Attempt;
+use pending_sends::PendingSends;
+use presence::PresenceFeed;
+use rustchat_chat::command::Command;
+use rustchat_chat::event::{Event, Outcome};
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::name::UserName;
+use rustchat_chat::refusal::Refusal;
+use rustchat_raft::SubmitError;
+use rustchat_wire::client::{for_older_client, with_older_refusals};
+use rustchat_wire::message::{ClientMsg, ClusterState, OutcomeRun, ServerAddress, ServerMsg};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Delay before a rejected client retries, in milliseconds.
+const RETRY_AFTER_MS: u32 = 300;
+/// Delay before the next submission after Raft rejected one.
+const SUBMIT_PAUSE: Duration = Duration::from_millis(100);
+
+/// What all sessions of a server share.
+#[derive(Clone, Debug)]
+pub(crate) struct SessionContext {
+    pub cluster_name: String,
+    pub node_id: u32,
+    pub servers: Vec<ServerAddress>,
+    /// Feature flags of the welcome.
+    pub features: u64,
+    pub state: StateReader,
+    pub presence: Presence,
+}
+
+/// The progress of a session, with the data of each step.
+#[derive(Debug)]
+enum Phase {
+    /// Waits for the hello.
+    Hello,
+    /// Waits for the choice of the client's server. A guest has no `device` here: it logs in to its
+    /// home cluster.
+    Locating {
+        device: Option<DeviceId>,
+    },
+    /// Waits for the login, or for its result.
+    Login {
+        device: DeviceId,
+        attempt: Attempt,
+    },
+    /// Logged in. Waits for `Resume`.
+    Authenticated(Account),
+    /// The client has seen more than this server: waits until the server has caught up.
+    Waiting {
+        account: Account,
+        have: Vec<(ConversationId, u64)>,
+    },
+    /// Sends the list of conversations.
+    Starting {
+        account: Account,
+        delivery: Box<Delivery>,
+    },
+    /// Sends and receives messages.
+    Live(Box<Live>),
+    Closed,
+}
+
+impl Phase {
+    fn account(&self) -> Option<Account> {
+        match self {
+            Self::Hello | Self::Locating { .. } | Self::Login { .. } | Self::Closed => None,
+            Self::Authenticated(account)
+            | Self::Waiting { account, .. }
+            | Self::Starting { account, .. } => Some(*account),
+            Self::Live(live) => Some(live.account),
+        }
+    }
+
+    fn delivery(&mut self) -> Option<&mut Delivery> {
+        match self {
+            Self::Starting { delivery, .. } => Some(delivery),
+            Self::Live(live) => Some(&mut live.delivery),
+            _ => None,
+        }
+    }
+}
+
+/// The device that a session is logged in as.
+#[derive(Clone, Copy, Debug)]
+struct Account {
+    user: UserId,
+    device: DeviceId,
+    epoch: u64,
+}
+
+/// The data of a session in [`Phase::Live`].
+#[derive(Debug)]
+struct Live {
+    account: Account,
+    sends: PendingSends,
+    delivery: Delivery,
+    /// Nothing is submitted to Raft before this time.
+    paused_until: Option<Instant>,
+    /// Outcomes that were not found are looked up again after this time.
+    look_again: Option<Instant>,
+    /// Pages that were not in the store yet are read again after this time.
+    read_again: Option<Instant>,
+    /// Pages whose holders did not answer are read again after this time.
+    ask_holders_again: Option<Instant>,
+}
+
+impl Live {
+    fn next_tick(&self) -> Option<Instant> {
+        [
+            self.sends.next(),
+            self.paused_until,
+            self.look_again,
+            self.read_again,
+            self.ask_holders_again,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Session {
+    setup: Arc<SessionContext>,
+    /// Random and secret. Everything random that the session sends is derived from it.
+    seed: [u8; 32],
+    /// How many IDs were derived from the seed.
+    made: u64,
+    phase: Phase,
+    /// Set if another cluster relays the client, which must then be a device of this user.
+    relayed_for: Option<UserId>,
+    cluster: ClusterState,
+    /// Number of unanswered requests. `changes` has those that wait for the log.
+    requests: usize,
+    changes: BTreeMap<ChangeId, PendingChange>,
+    /// The client supports rooms; otherwise none are sent to it.
+    knows_rooms: bool,
+    /// The client supports edits, deletions and reactions; otherwise it gets them as texts.
+    knows_edits: bool,
+    /// The client knows the refusals about disabled accounts and quotas.
+    knows_accounts: bool,
+    knows_warnings: bool,
+    /// The name in the login that is in progress.
+    claimed_name: Option<UserName>,
+    logins: Vec<LoginAttempt>,
+    /// Feature flags last sent to the client.
+    sent_features: u64,
+    /// The cluster's ID and generation in the welcome.
+    welcome_identity: Option<(ClusterId, u64)>,
+    presence: PresenceFeed,
+    /// Messages pushed since [`Session::take_pushed`].
+    pushed: u64,
+    /// Deadline of the login.
+    deadline: Instant,
+    out: Vec<Output>,
+}
+
+impl Session {
+    /// A session for a new connection. `seed` must be random.
+    #[must_use]
+    pub fn new(
+        setup: Arc<SessionContext>,
+        cluster: ClusterState,
+        seed: [u8; 32],
+        now: Instant,
+    ) -> Self {
+        Self {
+            setup,
+            seed,
+            made: 0,
+            phase: Phase::Hello,
+            relayed_for: None,
+            cluster,
+            requests: 0,
+            changes: BTreeMap::new(),
+            knows_rooms: false,
+            knows_edits: false,
+            knows_accounts: false,
+            knows_warnings: false,
+            claimed_name: None,
+            logins: Vec::new(),
+            sent_features: 0,
+            welcome_identity: None,
+            presence: PresenceFeed::new(now),
+            pushed: 0,
+            deadline: now + limits::LOGIN_TIME,
+            out: Vec::new(),
+        }
+    }
+
+    /// Restricts the session to devices of this user, if another cluster relays the client for it.
+    #[must_use]
+    pub(crate) fn relayed_for(self, user: Option<UserId>) -> Self {
+        Self { relayed_for: user, ..self }
+    }
+
+    /// Takes what the driver must do. Call it after every input.
+    #[must_use]
+    pub(crate) fn outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.out)
+    }
+
+    /// Whether the client is logged in.
+    #[must_use]
+    pub(crate) fn is_logged_in(&self) -> bool {
+        self.phase.account().is_some()
+    }
+
+    #[cfg(test)]
+    pub(crate) fn is_closed(&self) -> bool {
+        matches!(self.phase, Phase::Closed)
+    }
+
+    /// Whether everything known was pushed.
+    #[must_use]
+    pub(crate) fn is_caught_up(&self) -> bool {
+        matches!(&self.phase, Phase::Live(live) if live.delivery.is_caught_up())
+    }
+
+    /// The same, apart from messages whose holders do not answer.
+    #[must_use]
+    pub(crate) fn has_pushed_reachable(&self) -> bool {
+        matches!(&self.phase, Phase::Live(live) if live.delivery.has_pushed_reachable())
+    }
+
+    /// Whether everything known was pushed and acknowledged.
+    #[cfg(test)]
+    pub(crate) fn is_idle(&self) -> bool {
+        match &self.phase {
+            Phase::Live(live) => live.sends.is_idle() && live.delivery.is_caught_up(),
+            _ => false,
+        }
+    }
+
+    /// Takes the number of messages pushed since the last call.
+    pub(crate) const fn take_pushed(&mut self) -> u64 {
+        std::mem::replace(&mut self.pushed, 0)
+    }
+
+    /// Bytes of message bodies that wait to be committed.
+    #[must_use]
+    pub(crate) fn held_bytes(&self) -> usize {
+        match &self.phase {
+            Phase::Live(live) => live.sends.bytes(),
+            _ => 0,
+        }
+    }
+
+    /// Handles a message from the client.
+    pub(crate) fn on_frame(&mut self, message: ClientMsg, now: Instant) {
+        if let ClientMsg::Ping(token) = message {
+            self.send(ServerMsg::Pong(token));
+            if matches!(self.phase, Phase::Live(_)) {
+                self.send_features();
+            }
+            return;
+        }
+        let account = match &self.phase {
+            Phase::Closed => return,
+            Phase::Hello
+            | Phase::Locating { .. }
+            | Phase::Login { .. }
+            | Phase::Authenticated(_) => return self.on_login_message(message, now),
+            Phase::Waiting { account, .. } | Phase::Starting { account, .. } => *account,
+            Phase::Live(live) => live.account,
+        };
+        self.send_features();
+        self.on_live_message(account, message, now);
+    }
+
+    /// Handles the answer to a query.
+    pub(crate) fn on_answer(&mut self, answer: QueryResult, now: Instant) {
+        match answer {
+            QueryResult::Destination(place, address) => self.on_destination(place, address),
+            QueryResult::Message(message) => self.send_encoded(message),
+            QueryResult::Hashed(result) => self.on_hashed(result, now),
+            QueryResult::Verified(result) => self.on_verified(result, now),
+            QueryResult::Barrier(result) => self.on_barrier(result, now),
+            QueryResult::Applied(true) => self.on_caught_up(),
+            QueryResult::Applied(false) => {
+                self.close_with("this server is behind: try another one")
+            }
+            QueryResult::Page(conversation, result) => self.on_page(conversation, result, now),
+            QueryResult::Outcomes(result) => self.on_outcomes(result, now),
+            QueryResult::Futile(result) => self.on_futile(result, now),
+            QueryResult::NewPassword { request, keep_devices, result } => {
+                self.on_new_password(request, keep_devices, result, now);
+            }
+            QueryResult::NoHolder { request } => {
+                self.requests = self.requests.saturating_sub(1);
+                let refusal = Refusal::HistoryUnavailable;
+                self.refuse(request, refusal, refusal.to_string());
+            }
+            QueryResult::Request(message) => {
+                self.requests = self.requests.saturating_sub(1);
+                self.send_encoded(message);
+            }
+        }
+    }
+
+    /// Handles the events of an applied entry.
+    pub(crate) fn on_events(&mut self, delivery: SessionEvents, now: Instant) {
+        for note in delivery.events {
+            match note {
+                SessionEvent::Posted(posted) => {
+                    let messages = posted.last_seq + 1 - posted.first_seq;
+                    let push = self.phase.delivery().and_then(|flow| flow.on_posted(posted));
+                    if let Some(push) = push {
+                        self.pushed += messages;
+                        self.send_encoded(push);
+                    }
+                }
+                SessionEvent::Event(event) => self.on_event(event, delivery.index, now),
+            }
+        }
+        self.send_marks();
+        self.pump(now);
+    }
+
+    fn on_event(&mut self, event: Event, index: u64, now: Instant) {
+        match event {
+            Event::Attached { session, user, epoch, .. } => self.on_attached(session, user, epoch),
+            Event::DeviceRefused { session, refusal, .. } => {
+                self.on_device_refused(session, refusal);
+            }
+            Event::Outcome { first_number, count, outcome, .. } => {
+                let count = u32::try_from(count).unwrap_or(u32::MAX);
+                if let Phase::Live(live) = &mut self.phase {
+                    live.sends.on_outcome(OutcomeRun { first_number, count, outcome }, index, now);
+                }
+            }
+            Event::Repeated { first_number, count, .. } => {
+                if let Phase::Live(live) = &mut self.phase {
+                    live.sends.on_state((first_number + count).saturating_sub(1), index, now);
+                }
+            }
+            Event::Unplaced { first_number, count, refusal, .. } => {
+                let count = u32::try_from(count).unwrap_or(u32::MAX);
+                let outcome = Outcome::Refused(refusal);
+                // Acknowledge their acceptance before the refusal.
+                self.pump(now);
+                self.send_unplaced(vec![OutcomeRun { first_number, count, outcome }], index);
+            }
+            Event::Expected { next, .. } => self.on_expected(next, index, now),
+            Event::Opened { conversation } => self.on_opened(conversation),
+            Event::Renamed { user } => self.on_renamed(user),
+            Event::Marked { conversation, user, delivered, read } => {
+                if let Some(delivery) = self.phase.delivery() {
+                    delivery.on_marked(conversation, user, delivered, read);
+                }
+            }
+            Event::Changed { change, result, .. } => self.on_changed(change, result),
+            Event::RoomChanged { room } => self.on_room_changed(room, None),
+            Event::RoleChanged { room, user } => self.on_room_changed(room, Some(user)),
+            // Only IRC clients mark what they have read by time.
+            Event::ReadTime { .. } => {}
+            // The hub has handled it already.
+            Event::Revoked { .. }
+            | Event::Founded
+            | Event::Posted { .. }
+            | Event::Linked { .. } => {}
+        }
+    }
+
+    /// Catches up from the state after events were dropped.
+    pub(crate) fn on_behind(&mut self, now: Instant) {
+        self.check_login();
+        self.check_changes();
+        self.check_epoch();
+        if let Phase::Live(live) = &mut self.phase {
+            let device = live.account.device;
+            let (last, unplaced, applied) = self.setup.state.read(|r| {
+                let sent = r.state.sent(device, 0);
+                let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
+                (sent.map_or(0, |sent| sent.last_number), unplaced, r.applied)
+            });
+            live.sends.on_state(last, applied, now);
+            self.send_unplaced(unplaced, applied);
+        }
+        if let Some(delivery) = self.phase.delivery() {
+            delivery.catch_up();
+        }
+        self.pump(now);
+    }
+
+    /// Handles a change of the leader or quorum.
+    pub(crate) fn on_cluster(&mut self, cluster: ClusterState, now: Instant) {
+        let before = std::mem::replace(&mut self.cluster, cluster);
+        if before == cluster || matches!(self.phase, Phase::Hello | Phase::Closed) {
+            return;
+        }
+        self.send(ServerMsg::Cluster(cluster));
+        if cluster.leader.is_some()
+            && (before.leader, before.term) != (cluster.leader, cluster.term)
+        {
+            // Entries that the old leader had not committed are lost.
+            if let Phase::Live(live) = &mut self.phase {
+                live.paused_until = None;
+                live.sends.resubmit_all();
+            }
+            self.submit_login_at(now);
+            self.submit_login(now);
+            self.submit_changes_at(now);
+            self.submit_changes(now);
+        }
+        self.pump(now);
+    }
+
+    /// Handles a command that Raft rejected.
+    pub(crate) fn on_submit_failed(&mut self, command: &Command, error: SubmitError, now: Instant) {
+        match (command, error) {
+            (_, SubmitError::Stopped) => self.close_with("this server is stopping"),
+            (Command::Send(send), SubmitError::Busy) => {
+                if let Phase::Live(live) = &mut self.phase {
+                    live.sends.drop_from(send.first_number);
+                }
+                self.send(ServerMsg::Busy { retry_after_ms: RETRY_AFTER_MS });
+            }
+            (Command::Send(send), SubmitError::NoLeader) => {
+                if let Phase::Live(live) = &mut self.phase {
+                    live.paused_until = Some(now + SUBMIT_PAUSE);
+                    live.sends.resubmit_from(send.first_number);
+                }
+            }
+            _ => {
+                self.submit_login_at(now + SUBMIT_PAUSE);
+                self.submit_changes_at(now + SUBMIT_PAUSE);
+            }
+        }
+    }
+
+    /// Handles timers.
+    pub(crate) fn on_tick(&mut self, now: Instant) {
+        if self.login_deadline().is_some_and(|at| now >= at) {
+            self.close_with("the login took too long");
+            return;
+        }
+        self.check_login();
+        self.submit_login(now);
+        self.submit_changes(now);
+        if let Phase::Live(live) = &mut self.phase {
+            if live.read_again.take_if(|at| now >= *at).is_some() {
+                live.delivery.retry();
+            }
+            if live.ask_holders_again.take_if(|at| now >= *at).is_some() {
+                live.delivery.retry_unreachable();
+            }
+        }
+        self.send_presence(now);
+        self.pump(now);
+    }
+
+    /// When [`Session::on_tick`] must be called next.
+    #[must_use]
+    pub(crate) fn next_tick(&self) -> Option<Instant> {
+        let live = match &self.phase {
+            Phase::Live(live) => live.next_tick(),
+            _ => None,
+        };
+        let presence = self.presence_tick();
+        [self.login_deadline(), self.login_tick(), self.changes_tick(), presence, live]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// The time by which the client must have logged in and resumed, if it has not.
+    fn login_deadline(&self) -> Option<Instant> {
+        let in_time = matches!(self.phase, Phase::Starting { .. } | Phase::Live(_) | Phase::Closed);
+        (!in_time).then_some(self.deadline)
+    }
+
+    pub(crate) fn on_shutdown(&mut self) {
+        self.close_with("this server is stopping");
+    }
+
+    /// Sends the client to another server, because this one was drained.
+    pub(crate) fn on_drain(&mut self) {
+        self.close_with("this server is drained");
+    }
+
+    /// Ends the session if the state shows a newer login of the device, or that it was revoked.
+    fn check_epoch(&mut self) {
+        let Some(own) = self.phase.account() else { return };
+        let known = self
+            .setup
+            .state
+            .read(|r| r.state.device(own.device).map(|known| (known.row.epoch, known.row.revoked)));
+        match known {
+            Some((epoch, false)) if epoch == own.epoch => {}
+            Some((_, false)) => self.on_replaced(),
+            // If the device is unknown, the state is that of another cluster.
+            Some((_, true)) | None => self.on_revoked(),
+        }
+    }
+
+    pub(crate) fn on_revoked(&mut self) {
+        // The client may have requested the revocation itself, and gets its answer first.
+        self.check_changes();
+        let text = "this device was logged out".to_owned();
+        self.end(ServerMsg::Refused { request: 0, refusal: Refusal::UnknownDevice, text });
+    }
+
+    /// Derives random bytes from the seed, different ones each time.
+    fn unique(&mut self) -> [u8; 16] {
+        self.made += 1;
+        let hash = blake3::keyed_hash(&self.seed, &self.made.to_be_bytes());
+        let mut id = [0; 16];
+        id.iter_mut().zip(hash.as_bytes()).for_each(|(to, from)| *to = *from);
+        id
+    }
+
+    /// Ends the session, because a newer connection of the device has replaced it.
+    pub(crate) fn on_replaced(&mut self) {
+        let text = "this device has connected again".to_owned();
+        self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
+    }
+
+    /// Ends the session, because its user has too many on this server.
+    pub(crate) fn on_too_many(&mut self) {
+        let text = format!("this account has {} connections here already", limits::USER_SESSIONS);
+        self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
+    }
+
+    fn send(&mut self, message: ServerMsg) {
+        let message = if self.knows_accounts { message } else { with_older_refusals(message) };
+        self.out.push(Output::Send(message));
+    }
+
+    /// Sends an encoded push or answer.
+    fn send_encoded(&mut self, message: Bytes) {
+        let message = if self.knows_edits { message } else { for_older_client(message) };
+        self.out.push(Output::Encoded(message));
+    }
+
+    fn ask(&mut self, query: Query) {
+        self.out.push(Output::Ask(query));
+    }
+
+    fn refuse(&mut self, request: u32, refusal: Refusal, text: impl Into<String>) {
+        self.send(ServerMsg::Refused { request, refusal, text: text.into() });
+    }
+
+    /// Refuses a message that breaks the protocol, and closes the connection.
+    fn reject(&mut self, text: &str) {
+        let refusal = Refusal::Protocol;
+        self.end(ServerMsg::Refused { request: 0, refusal, text: text.to_owned() });
+    }
+
+    fn close_with(&mut self, text: &str) {
+        self.end(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text: text.to_owned() });
+    }
+
+    fn end(&mut self, last: ServerMsg) {
+        if matches!(self.phase, Phase::Closed) {
+            return;
+        }
+        self.send(last);
+        self.out.push(Output::Close);
+        self.phase = Phase::Closed;
+    }
+}

@@ -1,0 +1,206 @@
+//! What a session asks of its driver, and the answers that it gets.
+
+use super::PageRequest;
+use super::futile::Change;
+use crate::placement::Destination;
+use crate::search::SearchOrder;
+use bytes::Bytes;
+use rustchat_chat::command::{Advance, Command};
+use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::name::{FullName, UserName};
+use rustchat_wire::message::{
+    Challenge, ChangePassword, Fetch, OutcomeRun, ServerAddress, ServerMsg,
+};
+use rustchat_wire::presence::Writer;
+
+/// An action for the driver. Actions must be executed in order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Output {
+    Send(ServerMsg),
+    /// Send this encoded message to the client.
+    Encoded(Bytes),
+    /// Submit this command to Raft. If Raft rejects it, call [`Session::on_submit_failed`].
+    Submit(Command),
+    /// Answer this query with [`Session::on_answer`].
+    Ask(Query),
+    /// The session is logging in as this device: send it the events of the device's logins.
+    BeginLogin(DeviceId),
+    /// The session is logged in.
+    FinishLogin {
+        user: UserId,
+        device: DeviceId,
+        /// The login's epoch. Sessions of the device with a smaller one end.
+        epoch: u64,
+    },
+    /// Replicate these delivered and read markers.
+    Marks(Vec<Advance>),
+    /// Start this search, and send what it returns. It replaces the one before it.
+    Search(SearchOrder),
+    /// End the search with this request number, if it runs.
+    StopSearch(u32),
+    /// Whether to pass on presence updates, with [`Session::on_presence`].
+    WatchPresence(bool),
+    /// Whether others may see that this user is online.
+    Show(UserId, bool),
+    /// Tell others that the user is writing.
+    Writing(Writer),
+    /// The connection is not for chat: give it to another handler.
+    HandOff {
+        /// The purpose of the connection.
+        to: PeerKind,
+        /// What the client must sign, as in the welcome.
+        challenge: Challenge,
+    },
+    /// Close the connection after everything was sent.
+    Close,
+}
+
+/// The purpose of a connection that is not for chat.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeerKind {
+    /// A link from another cluster.
+    Cluster,
+    /// A device of another cluster's user, to be relayed there.
+    Guest,
+    /// Admin commands.
+    Operator,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Query {
+    /// Which server the client should use.
+    Destination {
+        /// Whether another server sent the client here.
+        placed: bool,
+    },
+    /// The leader. Answered with [`QueryResult::Message`].
+    Where,
+    /// The status of this server, with its events after this ID. Answered with
+    /// [`QueryResult::Message`].
+    Status(Option<u64>),
+    /// Hash a new password, and create a token.
+    Hash(String),
+    /// Check the old password against the current state, and hash the new one.
+    NewPassword { user: UserId, wanted: ChangePassword },
+    /// Check a password against the current state, and create a token.
+    Verify {
+        name: UserName,
+        /// Must not be logged.
+        password: String,
+    },
+    /// A quorum read. Answered when this server has applied everything that was committed.
+    Barrier,
+    /// Wait until this server has applied the index.
+    Applied(u64),
+    /// Messages from the store.
+    Page(PageRequest),
+    /// The outcomes of a device's messages `from..=to`.
+    Outcomes { device: DeviceId, from: u64, to: u64 },
+    /// Which of this user's changes would have no effect.
+    Futile(UserId, Vec<Change>),
+    /// A page of history for this user. Answered with [`QueryResult::Request`].
+    History(UserId, Fetch),
+    /// One message of a conversation. Answered with [`QueryResult::Request`].
+    Message {
+        /// The client's request number.
+        request: u32,
+        conversation: ConversationId,
+        message: MessageId,
+        /// The user who asks.
+        user: UserId,
+        /// Seq of the first message that the user may read.
+        first: u64,
+    },
+    /// A certificate for a device. Answered with [`QueryResult::Request`].
+    Certify {
+        /// The client's request number.
+        request: u32,
+        user: UserId,
+        device: DeviceId,
+    },
+    /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
+    IrcAccess { request: u32, user: UserId },
+    /// Find a user by name. Answered with [`QueryResult::Request`].
+    Lookup {
+        /// The client's request number.
+        request: u32,
+        name: FullName,
+        /// The user who asks.
+        user: UserId,
+    },
+}
+
+/// Why a query failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// Overloaded: retry after this many milliseconds.
+    Busy(u32),
+    /// No majority answered in time.
+    NoQuorum,
+    /// No server that holds this part of the history answers.
+    NoHolder,
+    /// The store failed, or the server stops.
+    Failed,
+}
+
+/// A user whose password was correct.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Verified {
+    pub user: UserId,
+    /// How often the password had been changed when it was checked.
+    pub passwords: u64,
+    /// A new token for their device.
+    pub token: [u8; 32],
+}
+
+/// The result of a request for a new password.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PasswordChange {
+    /// The old password is wrong.
+    Wrong,
+    /// The new password is already set, as after an answer that was lost.
+    AlreadySet,
+    /// The old password is right, and the new one is hashed.
+    Hashed {
+        /// How often the password had been changed when the old one was checked.
+        passwords: u64,
+        /// PHC string.
+        password_hash: String,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum QueryResult {
+    /// To `Destination`: the server to use, with its address if it is another one.
+    Destination(Destination, Option<ServerAddress>),
+    /// To `Where` and `Status`: the encoded message to send.
+    Message(Bytes),
+    /// To `Hash`: the PHC string and a token.
+    Hashed(Result<(String, [u8; 32]), Failure>),
+    /// To `Verify`: the user, if the password is correct.
+    Verified(Result<Option<Verified>, Failure>),
+    /// To `NewPassword`.
+    NewPassword {
+        /// The client's request number.
+        request: u32,
+        /// Whether the user's other devices stay logged in.
+        keep_devices: bool,
+        result: Result<PasswordChange, Failure>,
+    },
+    /// To `Barrier`.
+    Barrier(Result<(), Failure>),
+    /// To `Applied`: whether the index was applied in time.
+    Applied(bool),
+    /// To `Page`: the encoded pushes, and the last seq they cover (below `from`: not in the store
+    /// yet).
+    Page(ConversationId, Result<(Vec<Bytes>, u64), Failure>),
+    /// To `Outcomes`: the outcomes in order, the last number they cover (below `from`: none), and
+    /// the applied index.
+    Outcomes(Result<(Vec<OutcomeRun>, u64, u64), Failure>),
+    /// To `Futile`: those changes, in order.
+    Futile(Result<Vec<Change>, Failure>),
+    /// To `History`, `Message`, `Certify`, `IrcAccess` and `Lookup`: the encoded message to send.
+    Request(Bytes),
+    /// To `History` and `Message`: no server that holds the messages answers.
+    NoHolder { request: u32 },
+}

@@ -1,0 +1,537 @@
+//! A session's part in exactly-once delivery. It keeps the client's messages until this server has
+//! applied them, submits them again if they seem lost, and acknowledges them in order. Submitting
+//! again is safe, because apply detects repeats. Sans-IO.
+
+use super::futile::{Change, void};
+use rustchat_chat::command::Send;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use rustchat_chat::write::{Sent, Unplaced};
+use rustchat_wire::message::{Ack, OutcomeRun, SendRun};
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+/// Commands without an outcome after this time are submitted again. The time doubles up to
+/// [`RESUBMIT_MAX`] while there is no progress.
+const RESUBMIT: Duration = Duration::from_secs(1);
+const RESUBMIT_MAX: Duration = Duration::from_secs(8);
+/// A gap that is reported again within this time is the one that was just filled.
+const GAP_PAUSE: Duration = Duration::from_millis(200);
+/// After this many attempts to fill a gap, the client must send again.
+const GAP_TRIES: u32 = 3;
+
+/// Limit for pending acknowledgements: twice a window of single messages, because a client may know
+/// outcomes before they are acknowledged.
+const ANSWERS: usize = 2 * limits::WINDOW_MESSAGES as usize;
+
+/// The client sent more than the window allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct WindowExceeded;
+
+/// The check whether the changes in a send have an effect. It is submitted only afterwards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Check {
+    Due,
+    Running,
+    Done,
+}
+
+#[derive(Clone, Debug)]
+struct PendingSend {
+    send: Send,
+    check: Check,
+    /// Submitted to Raft, and not known to be lost.
+    submitted: bool,
+}
+
+impl PendingSend {
+    fn last(&self) -> u64 {
+        self.send.first_number + self.send.bodies.len() as u64 - 1
+    }
+
+    fn bytes(&self) -> usize {
+        self.send.bodies.iter().map(|body| body.data.len()).sum()
+    }
+}
+
+/// A pending acknowledgement. They are kept in order of message numbers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum PendingAck {
+    Known(OutcomeRun),
+    /// The outcome must be looked up in the store.
+    Lookup {
+        from: u64,
+        to: u64,
+    },
+}
+
+impl PendingAck {
+    fn range(&self) -> (u64, u64) {
+        match self {
+            Self::Known(run) => (run.first_number, last(run)),
+            Self::Lookup { from, to } => (*from, *to),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Gap {
+    next: u64,
+    tries: u32,
+    at: Instant,
+}
+
+/// The messages of one device in one group.
+#[derive(Debug)]
+pub(super) struct PendingSends {
+    device: DeviceId,
+    epoch: u64,
+    /// By first number. They do not overlap.
+    pending: BTreeMap<u64, PendingSend>,
+    messages: u64,
+    bytes: usize,
+    confirmed: u64,
+    /// All messages up to this number have an outcome.
+    known: u64,
+    answers: VecDeque<PendingAck>,
+    asked: bool,
+    is_checking: bool,
+    upto: u64,
+    index: u64,
+    expected: Option<u64>,
+    gap: Option<Gap>,
+    moved: Instant,
+    time_limit: Duration,
+}
+
+impl PendingSends {
+    /// Starts with nothing pending or acknowledged, for a login with this epoch. All messages up to
+    /// `known` have an outcome.
+    #[must_use]
+    pub(super) fn new(device: DeviceId, epoch: u64, known: u64, now: Instant) -> Self {
+        Self {
+            device,
+            epoch,
+            pending: BTreeMap::new(),
+            messages: 0,
+            bytes: 0,
+            confirmed: 0,
+            known,
+            answers: VecDeque::new(),
+            asked: false,
+            is_checking: false,
+            upto: 0,
+            index: 0,
+            expected: None,
+            gap: None,
+            moved: now,
+            time_limit: RESUBMIT,
+        }
+    }
+
+    /// Bytes of the message bodies held.
+    #[must_use]
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Accepts runs from the client. Messages that are already pending are skipped. If a message
+    /// already has an outcome, that is looked up, and the message does not count towards the
+    /// window: the client may know the outcome by now and send a full window of new messages.
+    ///
+    /// # Errors
+    /// More is pending than the window allows.
+    pub(super) fn take(
+        &mut self,
+        runs: Vec<SendRun>,
+        confirmed: u64,
+        now: Instant,
+    ) -> Result<(), WindowExceeded> {
+        self.confirmed = self.confirmed.max(confirmed);
+        if self.pending.is_empty() {
+            self.moved = now;
+            self.time_limit = RESUBMIT;
+        }
+        for run in runs {
+            self.take_run(run);
+            let full = self.messages > u64::from(limits::WINDOW_MESSAGES)
+                || self.bytes > limits::WINDOW_BYTES as usize
+                || self.answers.len() > ANSWERS;
+            if full {
+                return Err(WindowExceeded);
+            }
+        }
+        Ok(())
+    }
+
+    fn take_run(&mut self, run: SendRun) {
+        let mut number = run.first_number;
+        let mut bodies = run.bodies;
+        while !bodies.is_empty() {
+            if let Some(covered) = self.covered(number) {
+                let skip = usize::try_from(covered - number + 1).unwrap_or(usize::MAX);
+                bodies.drain(..skip.min(bodies.len()));
+                number = covered + 1;
+                continue;
+            }
+            if number <= self.known {
+                let last = self.known.min(number.saturating_add(bodies.len() as u64 - 1));
+                self.request_outcomes(number, last);
+                continue;
+            }
+            let room = self.pending.range(number..).next().map_or(u64::MAX, |(n, _)| n - number);
+            let room = usize::try_from(room).unwrap_or(usize::MAX);
+            let rest = bodies.split_off(independent(self.device, number, &bodies).min(room));
+            let count = bodies.len() as u64;
+            let check = if bodies.iter().any(Body::is_change) { Check::Due } else { Check::Done };
+            self.insert(PendingSend {
+                send: Send {
+                    device: self.device,
+                    epoch: self.epoch,
+                    group: run.group,
+                    first_number: number,
+                    confirmed: 0,
+                    to: run.to,
+                    bodies,
+                },
+                check,
+                submitted: false,
+            });
+            bodies = rest;
+            number = number.saturating_add(count);
+        }
+    }
+
+    /// The last number of the run around `number` that needs no more work: it is pending, about to
+    /// be acknowledged, or known to the client.
+    fn covered(&self, number: u64) -> Option<u64> {
+        let pending = self.pending.range(..=number).next_back().map(|(_, p)| p.last());
+        let answered = self.answers.iter().map(PendingAck::range);
+        let answered = answered.filter(|(from, _)| *from <= number).map(|(_, to)| to);
+        answered.chain(pending).chain([self.confirmed]).max().filter(|last| *last >= number)
+    }
+
+    fn insert(&mut self, pending: PendingSend) {
+        self.messages += pending.send.bodies.len() as u64;
+        self.bytes += pending.bytes();
+        self.pending.insert(pending.send.first_number, pending);
+    }
+
+    fn remove(&mut self, first: u64) -> Option<PendingSend> {
+        let pending = self.pending.remove(&first)?;
+        self.messages -= pending.send.bodies.len() as u64;
+        self.bytes -= pending.bytes();
+        Some(pending)
+    }
+
+    /// Takes the changes to check now, unless a check is running. A change of one of the device's
+    /// own messages waits for that message's outcome.
+    pub(super) fn unchecked(&mut self) -> Vec<Change> {
+        let mut all = Vec::new();
+        if self.is_checking {
+            return all;
+        }
+        for pending in self.pending.values_mut().filter(|p| p.check == Check::Due) {
+            let open = self.known + 1..pending.send.first_number;
+            let is_open =
+                |it: Change| it.message.device == self.device && open.contains(&it.message.number);
+            if Change::all_in(&pending.send).any(is_open) {
+                break;
+            }
+            pending.check = Check::Running;
+            all.extend(Change::all_in(&pending.send));
+        }
+        self.is_checking = !all.is_empty();
+        all
+    }
+
+    /// Ends the running check. The `futile` changes, which are in order, will be refused.
+    pub(super) fn on_checked(&mut self, futile: &[Change]) {
+        self.is_checking = false;
+        for pending in self.pending.values_mut().filter(|p| p.check == Check::Running) {
+            pending.check = Check::Done;
+            for (body, number) in pending.send.bodies.iter_mut().zip(pending.send.first_number..) {
+                if futile.binary_search_by_key(&number, |change| change.number).is_ok() {
+                    void(body);
+                }
+            }
+        }
+    }
+
+    /// Ends the running check without a result.
+    pub(super) fn check_again(&mut self) {
+        self.is_checking = false;
+        let running = self.pending.values_mut().filter(|p| p.check == Check::Running);
+        running.for_each(|p| p.check = Check::Due);
+    }
+
+    /// Takes the commands to submit now, in order.
+    pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
+        if !self.pending.is_empty() && now >= self.moved + self.time_limit {
+            self.resubmit_all();
+            self.moved = now;
+            self.time_limit = (self.time_limit * 2).min(RESUBMIT_MAX);
+        }
+        let confirmed = self.confirmed;
+        let checked = self.pending.values_mut().take_while(|p| p.check == Check::Done);
+        let waiting = checked.filter(|p| !p.submitted);
+        let submit = waiting.map(|p| {
+            p.submitted = true;
+            Send { confirmed, ..p.send.clone() }
+        });
+        submit.collect()
+    }
+
+    /// Marks everything pending for another submission, because it may be lost.
+    pub(super) fn resubmit_all(&mut self) {
+        self.pending.values_mut().for_each(|p| p.submitted = false);
+    }
+
+    /// Marks messages from this number on for another submission, because Raft rejected them for
+    /// now.
+    pub(super) fn resubmit_from(&mut self, number: u64) {
+        self.pending.range_mut(number..).for_each(|(_, p)| p.submitted = false);
+    }
+
+    /// Drops pending messages from this number on. The client sends them again.
+    pub(super) fn drop_from(&mut self, number: u64) {
+        let firsts: Vec<u64> = self.pending.range(number..).map(|(first, _)| *first).collect();
+        for first in firsts {
+            self.remove(first);
+        }
+    }
+
+    /// Handles an outcome. All earlier messages have an outcome, too.
+    pub(super) fn on_outcome(&mut self, run: OutcomeRun, index: u64, now: Instant) {
+        self.on_state(run.first_number.saturating_sub(1), index, now);
+        for (from, to) in self.settle(run.first_number, u64::from(run.count), now) {
+            self.answers.push_back(PendingAck::Known(part(run, from, to)));
+        }
+        self.known = self.known.max(last(&run));
+        self.index = self.index.max(index);
+    }
+
+    /// Notes that all messages up to this number have an outcome. Those still pending are looked
+    /// up.
+    pub(super) fn on_state(&mut self, last_number: u64, index: u64, now: Instant) {
+        for (from, to) in self.settle(0, last_number.saturating_add(1), now) {
+            self.request_outcomes(from, to);
+        }
+        self.known = self.known.max(last_number);
+        self.index = self.index.max(index);
+    }
+
+    fn request_outcomes(&mut self, from: u64, to: u64) {
+        match self.answers.back_mut() {
+            // Not extended during a lookup, which may be using its current bounds.
+            Some(PendingAck::Lookup { to: last, .. }) if *last + 1 == from && !self.asked => {
+                *last = to
+            }
+            _ => self.answers.push_back(PendingAck::Lookup { from, to }),
+        }
+    }
+
+    /// Handles a command that apply ignored because it expected `next`. Either an earlier command
+    /// was lost or, if the device's list of refusals is `full`, the client must confirm some first.
+    pub(super) fn on_expected(&mut self, next: u64, full: bool, index: u64, now: Instant) {
+        self.on_state(next.saturating_sub(1), index, now);
+        let Some(first) = self.pending.keys().next().copied() else { return };
+        let gap = self.gap.filter(|gap| gap.next == next);
+        let tries = gap.map_or(0, |gap| gap.tries);
+        if first > next || full || tries >= GAP_TRIES {
+            self.gap = None;
+            self.drop_from(next);
+            self.expected = Some(next);
+        } else if gap.is_none_or(|gap| now >= gap.at + GAP_PAUSE) {
+            self.gap = Some(Gap { next, tries: tries + 1, at: now });
+            self.resubmit_all();
+        }
+    }
+
+    /// Removes a range of messages from those pending. Returns the parts that were pending.
+    fn settle(&mut self, first: u64, count: u64, now: Instant) -> Vec<(u64, u64)> {
+        let last = first.saturating_add(count).saturating_sub(1);
+        let before = self.pending.range(..first).next_back().map(|(n, _)| *n);
+        let within = self.pending.range(first..=last.max(first)).map(|(n, _)| *n);
+        let touched: Vec<u64> = before.into_iter().chain(within).collect();
+        let mut parts = Vec::new();
+        for key in touched {
+            let Some(pending) = self.pending.get(&key) else { continue };
+            let from = key.max(first);
+            let to = pending.last().min(last);
+            if count == 0 || from > to {
+                continue;
+            }
+            let Some(pending) = self.remove(key) else { continue };
+            self.keep_rest(pending, from, to);
+            parts.push((from, to));
+        }
+        if !parts.is_empty() {
+            self.moved = now;
+            self.time_limit = RESUBMIT;
+            self.gap = None;
+        }
+        parts
+    }
+
+    fn keep_rest(&mut self, pending: PendingSend, from: u64, to: u64) {
+        let first = pending.send.first_number;
+        let mut bodies = pending.send.bodies.clone();
+        let at = |number: u64| usize::try_from(number - first).unwrap_or(usize::MAX);
+        let tail = bodies.split_off(bodies.len().min(at(to + 1)));
+        bodies.truncate(at(from));
+        for (number, bodies) in [(first, bodies), (to + 1, tail)] {
+            if !bodies.is_empty() {
+                let send = Send { first_number: number, bodies, ..pending.send.clone() };
+                let has_changes = send.bodies.iter().any(Body::is_change);
+                let check = if has_changes { pending.check } else { Check::Done };
+                self.insert(PendingSend { send, check, submitted: pending.submitted });
+            }
+        }
+    }
+
+    /// Takes the next range whose outcomes must be looked up. Returns each range once.
+    pub(super) fn wanted(&mut self) -> Option<(u64, u64)> {
+        // Skips outcomes that the client knows: the record of a confirmed refusal may be gone.
+        while !self.asked
+            && let Some(PendingAck::Lookup { from, to }) = self.answers.front_mut()
+            && *from <= self.confirmed
+        {
+            *from = self.confirmed + 1;
+            if *from > *to {
+                self.answers.pop_front();
+            }
+        }
+        let Some(PendingAck::Lookup { from, to }) = self.answers.front() else { return None };
+        if self.asked {
+            return None;
+        }
+        self.asked = true;
+        Some((*from, *to))
+    }
+
+    /// Handles outcomes from a lookup, in order from the first wanted number up to `covered`. The
+    /// rest stays wanted. Returns false if nothing was found.
+    pub(super) fn on_looked_up(&mut self, runs: Vec<OutcomeRun>, covered: u64, index: u64) -> bool {
+        self.asked = false;
+        let Some(&PendingAck::Lookup { from, to }) = self.answers.front() else { return true };
+        self.index = self.index.max(index);
+        if covered < from {
+            return false;
+        }
+        self.answers.pop_front();
+        if covered < to {
+            self.answers.push_front(PendingAck::Lookup { from: covered + 1, to });
+        }
+        self.upto = self.upto.max(covered.min(to));
+        for run in runs.into_iter().rev() {
+            self.answers.push_front(PendingAck::Known(run));
+        }
+        true
+    }
+
+    /// Takes the next acknowledgement, if there is one.
+    pub(super) fn ack(&mut self, group: rustchat_chat::ids::Group) -> Option<Ack> {
+        let mut outcomes: Vec<OutcomeRun> = Vec::new();
+        while let Some(&PendingAck::Known(run)) = self.answers.front() {
+            self.answers.pop_front();
+            self.upto = self.upto.max(last(&run));
+            match outcomes.last_mut().and_then(|last| joined(*last, run).map(|j| (last, j))) {
+                Some((last, joined)) => *last = joined,
+                None => outcomes.push(run),
+            }
+        }
+        let expected = self.expected.take();
+        if outcomes.is_empty() && expected.is_none() {
+            return None;
+        }
+        Some(Ack { group, upto: self.upto, outcomes, expected, index: self.index })
+    }
+
+    /// When [`PendingSends::submissions`] must be called next, if nothing happens before.
+    #[must_use]
+    pub(super) fn next(&self) -> Option<Instant> {
+        (!self.pending.is_empty()).then(|| self.moved + self.time_limit)
+    }
+
+    /// Whether nothing waits for an outcome or an acknowledgement.
+    #[cfg(test)]
+    pub(super) fn is_idle(&self) -> bool {
+        self.pending.is_empty() && self.answers.is_empty()
+    }
+}
+
+/// The number of bodies before the first that changes an earlier one of them.
+fn independent(device: DeviceId, first_number: u64, bodies: &[Body]) -> usize {
+    let depends = |(body, number): (&Body, u64)| {
+        let own = body.changed().filter(|id| id.device == device);
+        own.is_some_and(|id| (first_number..number).contains(&id.number))
+    };
+    bodies.iter().zip(first_number..).position(depends).unwrap_or(bodies.len())
+}
+
+/// The last message number of a run.
+fn last(run: &OutcomeRun) -> u64 {
+    (run.first_number + u64::from(run.count)).saturating_sub(1)
+}
+
+/// The part `from..=to` of a run, which must contain it.
+fn part(run: OutcomeRun, from: u64, to: u64) -> OutcomeRun {
+    let skip = from - run.first_number;
+    let outcome = match run.outcome {
+        Outcome::Committed { conversation, first_seq, at_ms } => {
+            Outcome::Committed { conversation, first_seq: first_seq + skip, at_ms }
+        }
+        other @ (Outcome::Accepted { .. } | Outcome::Refused(_)) => other,
+    };
+    let count = u32::try_from(to - from + 1).unwrap_or(u32::MAX);
+    OutcomeRun { first_number: from, count, outcome }
+}
+
+/// Joins two runs, if the second directly continues the first.
+fn joined(a: OutcomeRun, b: OutcomeRun) -> Option<OutcomeRun> {
+    let count = u64::from(a.count);
+    let same = match (a.outcome, b.outcome) {
+        (a @ Outcome::Accepted { .. }, b) => a == b,
+        (Outcome::Refused(a), Outcome::Refused(b)) => a == b,
+        (
+            Outcome::Committed { conversation, first_seq, at_ms },
+            Outcome::Committed { conversation: other, first_seq: next, at_ms: then },
+        ) => conversation == other && first_seq + count == next && at_ms == then,
+        _ => false,
+    };
+    let count = a.count.checked_add(b.count)?;
+    let follows = a.first_number + u64::from(a.count) == b.first_number;
+    (same && follows).then_some(OutcomeRun { count, ..a })
+}
+
+/// The outcomes of the messages in `from..=to` that were sent to a room of another cluster, and
+/// have no seq there: they are still pending, or were refused.
+#[must_use]
+pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
+    let part = |u: &Unplaced| {
+        let first = u.first_number.max(from);
+        let last = (u.first_number + u.count - 1).min(to);
+        let conversation = u.room;
+        let at_ms = u.at_ms;
+        let outcome = u.refusal.map_or(Outcome::Accepted { conversation, at_ms }, Outcome::Refused);
+        let count = u32::try_from((last + 1).saturating_sub(first)).unwrap_or(u32::MAX);
+        (count > 0).then_some(OutcomeRun { first_number: first, count, outcome })
+    };
+    sent.unplaced.iter().filter_map(part).collect()
+}
+
+/// The refusals in `from..=to` that the state still remembers.
+#[must_use]
+pub(crate) fn refused(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
+    let within = sent.refusals.iter().filter(|(number, _)| (from..=to).contains(number));
+    within
+        .map(|(number, refusal)| OutcomeRun {
+            first_number: *number,
+            count: 1,
+            outcome: Outcome::Refused(*refusal),
+        })
+        .collect()
+}

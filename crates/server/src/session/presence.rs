@@ -1,0 +1,142 @@
+//! A session's presence updates: sends its client which users are online or writing, at most once a
+//! second. Also handles what the client shares about its own user.
+
+use super::{Account, Output, Phase, Session};
+use crate::presence::readers;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
+use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
+use rustchat_wire::presence::Writer;
+use std::time::Instant;
+
+/// The client's presence settings, and the updates not yet sent to it.
+#[derive(Debug)]
+pub(super) struct PresenceFeed {
+    /// The client has subscribed to presence updates.
+    wanted: bool,
+    /// The user may be seen by others.
+    visible: bool,
+    /// Not sent yet; `None` if there is nothing to send.
+    news: Option<Box<PresenceNews>>,
+    /// No frame before this time.
+    ready: Instant,
+    /// The client's reports that its user is writing are ignored until then.
+    quiet_until: Instant,
+}
+
+impl PresenceFeed {
+    pub(super) fn new(now: Instant) -> Self {
+        Self { wanted: false, visible: false, news: None, ready: now, quiet_until: now }
+    }
+
+    pub(super) const fn watch(&mut self, wanted: bool) {
+        self.wanted = wanted;
+    }
+
+    pub(super) const fn is_watched(&self) -> bool {
+        self.wanted
+    }
+
+    fn add(&mut self, news: PresenceNews) {
+        if self.wanted && !news.is_empty() {
+            self.news.get_or_insert_default().merge(news);
+        }
+    }
+}
+
+impl Session {
+    /// Sets whether the user is visible, and whether the client gets presence updates.
+    pub(super) fn on_set_presence(&mut self, own: Account, visible: bool, others: bool) {
+        if std::mem::replace(&mut self.presence.visible, visible) != visible {
+            self.out.push(Output::Show(own.user, visible));
+        }
+        if self.presence.wanted == others {
+            return;
+        }
+        self.presence.watch(others);
+        self.presence.news = others.then(Box::default);
+        self.out.push(Output::WatchPresence(others));
+        if others && let Some(delivery) = self.phase.delivery() {
+            // Lists the conversations again, and so their members.
+            delivery.catch_up();
+        }
+    }
+
+    /// Passes on that the user is writing, if others may know it. A client reports it every few
+    /// seconds.
+    pub(super) fn on_writing(&mut self, writer: Writer, now: Instant) {
+        if !self.presence.visible || now < self.presence.quiet_until {
+            return;
+        }
+        self.presence.quiet_until = now + limits::PRESENCE_INTERVAL;
+        if self.setup.state.read(|r| !readers(&r.state, writer).is_empty()) {
+            self.out.push(Output::Writing(writer));
+        }
+    }
+
+    /// Handles presence updates about other users.
+    pub(crate) fn on_presence(&mut self, news: PresenceNews, now: Instant) {
+        self.presence.add(news);
+        self.send_presence(now);
+    }
+
+    /// Adds the presence of these conversations' members to the next update.
+    pub(super) fn note_members(&mut self, infos: &[ConversationInfo]) {
+        if !self.presence.wanted {
+            return;
+        }
+        let is_member =
+            |info: &&ConversationInfo| info.room.as_ref().is_none_or(|room| room.role.is_present());
+        let members = infos.iter().filter(is_member).flat_map(|info| &info.members);
+        self.note_users(members.map(|member| member.user));
+        let is_large = |info: &&ConversationInfo| {
+            info.room.as_ref().is_some_and(|room| {
+                let members = usize::try_from(room.members).unwrap_or(usize::MAX);
+                room.role.is_present() && members > limits::ROOM_SHARED_MARKERS
+            })
+        };
+        let large = infos.iter().filter(is_large);
+        let counts = large.filter_map(|info| Some((info.id, self.setup.presence.count(info.id)?)));
+        let rooms = counts.collect();
+        self.presence.add(PresenceNews { rooms, ..PresenceNews::default() });
+    }
+
+    /// Adds the presence of these users to the next update.
+    pub(super) fn note_users(&mut self, users: impl Iterator<Item = UserId>) {
+        if !self.presence.wanted {
+            return;
+        }
+        let own = self.phase.account().map(|account| account.user);
+        let mut users = self.setup.presence.look_up(users.filter(|user| Some(*user) != own));
+        if !matches!(self.phase, Phase::Live(_)) {
+            // A client initially assumes that all users are offline.
+            users.retain(|_, online| *online);
+        }
+        self.presence.add(PresenceNews { users, ..PresenceNews::default() });
+    }
+
+    /// Sends the first update, even if nobody is online.
+    pub(super) fn begin_presence(&mut self, now: Instant) {
+        if self.presence.wanted {
+            self.presence.news.get_or_insert_default();
+            self.send_presence(now);
+        }
+    }
+
+    pub(super) fn send_presence(&mut self, now: Instant) {
+        if self.presence_tick().is_none_or(|at| now < at) {
+            return;
+        }
+        let Some(mut news) = self.presence.news.take() else { return };
+        let part = news.take(limits::PRESENCE_USERS);
+        self.presence.news = Some(news).filter(|news| !news.is_empty());
+        self.presence.ready = now + limits::PRESENCE_INTERVAL;
+        self.send(ServerMsg::Presence(part));
+    }
+
+    /// When [`Session::send_presence`] has something to send.
+    pub(super) fn presence_tick(&self) -> Option<Instant> {
+        let waits = self.presence.news.is_some() && matches!(self.phase, Phase::Live(_));
+        waits.then_some(self.presence.ready)
+    }
+}

@@ -1,0 +1,37 @@
+//! Chooses where a connection continues: here, at another server, or as a link or relay.
+
+use super::login::Attempt;
+use super::{Output, PeerKind, Phase, Session};
+use crate::placement::Destination;
+use rustchat_wire::message::{ServerAddress, ServerMsg};
+
+impl Session {
+    /// Gives up the connection, because it is not for chat. `asked` are the hello's features.
+    pub(super) fn hand_off(&mut self, to: PeerKind, asked: u64) {
+        self.send_welcome(asked);
+        self.phase = Phase::Closed;
+        self.out.push(Output::HandOff { to, challenge: self.challenge() });
+    }
+
+    pub(super) fn on_destination(&mut self, place: Destination, address: Option<ServerAddress>) {
+        let Phase::Locating { device } = self.phase else { return };
+        match (place, device, address) {
+            // A guest needs only the relay to its home cluster, which works without a leader here.
+            (Destination::Here | Destination::Nowhere, None, _) => {
+                self.hand_off(PeerKind::Guest, 0)
+            }
+            (Destination::Here, Some(device), _) => {
+                self.phase = Phase::Login { device, attempt: Attempt::None };
+                self.send_welcome(0);
+            }
+            // A relayed client cannot be redirected: the other cluster knows only this server.
+            (Destination::At(_), ..) if self.relayed_for.is_some() => {
+                self.close_with("this server is drained");
+            }
+            (Destination::At(_), _, Some(address)) => self.end(ServerMsg::Redirect(address)),
+            (Destination::At(_), _, None) | (Destination::Nowhere, ..) => {
+                self.close_with(&self.waiting_for())
+            }
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! A session's requests about rooms: lists, members and changes.
+
+use super::{Account, Session};
+use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, SessionRef};
+use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::name::RoomName;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::RoomState;
+use rustchat_chat::state::{Listed, ROOMS_FORMAT, State};
+use rustchat_chat::write::{RoomMember, RoomRole};
+use rustchat_wire::message::{ConversationInfo, Member, RoomInfo, ServerMsg};
+use std::ops::Bound;
+use std::time::Instant;
+
+impl Session {
+    /// Whether all servers are upgraded, so that there can be rooms.
+    fn has_rooms(&self) -> bool {
+        self.setup.state.read(|r| r.state.meta().format) >= ROOMS_FORMAT
+    }
+
+    pub(super) fn on_change_room(
+        &mut self,
+        own: Account,
+        (request, room, action): (u32, ConversationId, RoomAction),
+        now: Instant,
+    ) {
+        if !self.has_rooms() {
+            return self.refuse(request, Refusal::NotUpgraded, "");
+        }
+        if action.needs_admin_format()
+            && self.setup.state.read(|r| r.state.check_admin_format()).is_err()
+        {
+            return self.refuse(request, Refusal::OldServers, "");
+        }
+        let action = match folded(action, own.user) {
+            Ok(action) => action,
+            Err(text) => return self.refuse(request, Refusal::RoomNameInvalid, text),
+        };
+        if !self.admit(request) {
+            return;
+        }
+        let change = ChangeId(self.unique());
+        let session = SessionRef { device: own.device, epoch: own.epoch };
+        let by = Requester::User { user: own.user, by: session };
+        let command = Command::ChangeRoom(ChangeRoom { by, change, room, action });
+        self.propose_change(request, change, command, now);
+    }
+
+    pub(super) fn on_rooms(&mut self, user: UserId, request: u32, search: &str, after: &str) {
+        if request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        if !self.has_rooms() {
+            return self.refuse(request, Refusal::NotUpgraded, "");
+        }
+        let after = RoomName::fold(after).ok();
+        let search = search.trim().trim_start_matches('#').to_ascii_lowercase();
+        let mut rooms = self.setup.state.read(|r| {
+            let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+            let shown = |room: &&RoomState| {
+                let is_open = room.is_visible_to(user) && !room.row.archived;
+                let name = room.row.name.as_ref().map_or("", RoomName::as_str);
+                (is_open || room.role(user).is_present()) && name.contains(&search)
+            };
+            let rooms = r.state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
+            rooms.map(|room| describe(&r.state, room, user, false)).collect::<Vec<_>>()
+        });
+        let more = rooms.len() > limits::ROOM_PAGE;
+        rooms.truncate(limits::ROOM_PAGE);
+        self.send(ServerMsg::RoomList { request, rooms, more });
+    }
+
+    pub(super) fn on_members(
+        &mut self,
+        user: UserId,
+        request: u32,
+        id: ConversationId,
+        after: Option<UserId>,
+    ) {
+        if request == 0 {
+            return self.reject("request numbers start at 1");
+        }
+        let members = self.setup.state.read(|r| {
+            let room = r.state.room(id).filter(|room| room.is_visible_to(user))?;
+            let sees_bans = room.role(user) >= RoomRole::Moderator;
+            let shown = |m: &&RoomMember| {
+                let is_later = after.is_none_or(|after| m.user > after);
+                let is_listed =
+                    m.role > RoomRole::None || (sees_bans && m.role == RoomRole::Banned);
+                is_later && is_listed
+            };
+            let members = room.members().iter().filter(shown).take(limits::ROOM_PAGE + 1);
+            let members: Vec<_> = members.map(|m| member(&r.state, m)).collect();
+            Some((members, room.role(user).is_present()))
+        });
+        let Some((mut members, is_member)) = members else {
+            return self.refuse(request, Refusal::NoSuchConversation, "");
+        };
+        let more = members.len() > limits::ROOM_PAGE;
+        members.truncate(limits::ROOM_PAGE);
+        if is_member {
+            self.note_users(members.iter().map(|member| member.user));
+        }
+        self.send(ServerMsg::MemberList { request, room: id, members, more });
+    }
+
+    /// Tells the client about a room whose settings changed, or about a role. `of` is the user
+    /// whose role changed.
+    pub(super) fn on_room_changed(&mut self, id: ConversationId, of: Option<UserId>) {
+        let Some(own) = self.phase.account() else { return };
+        let Some(delivery) = self.phase.delivery() else { return };
+        let info = self.setup.state.read(|r| {
+            let Some(Listed::Room(listed)) = r.state.listed(own.user, id) else { return None };
+            delivery.on_room(listed, of == Some(own.user)).map(|pushed_from| {
+                with_start(describe(&r.state, listed.room, own.user, true), pushed_from)
+            })
+        });
+        if let Some(info) = info {
+            self.note_members(std::slice::from_ref(&info));
+            self.send(ServerMsg::Conversations(vec![info]));
+        }
+    }
+}
+
+/// Folds the names in a request, so that apply need not, and fills in the user's own ID.
+fn folded(action: RoomAction, own: UserId) -> Result<RoomAction, String> {
+    let fold = |name: &str| RoomName::fold(name).map(|name| name.as_str().to_owned());
+    Ok(match action {
+        RoomAction::Create { name, topic, private } => {
+            let name = fold(&name).map_err(|error| error.to_string())?;
+            RoomAction::Create { name, topic: topic.trim().to_owned(), private }
+        }
+        RoomAction::Set { setting: RoomSetting::Name(name), version } => {
+            let name = fold(&name).map_err(|error| error.to_string())?;
+            RoomAction::Set { setting: RoomSetting::Name(name), version }
+        }
+        RoomAction::SetRole { user, role } if user == UserId::default() => {
+            RoomAction::SetRole { user: own, role }
+        }
+        action => action,
+    })
+}
+
+fn member(state: &State, m: &RoomMember) -> Member {
+    let name = state.name_of(m.user);
+    Member { user: m.user, name, delivered: m.delivered, read: m.read, role: m.role }
+}
+
+/// A room as a user sees it; `with_members` adds the members of small rooms.
+pub(super) fn describe(
+    state: &State,
+    room: &RoomState,
+    user: UserId,
+    with_members: bool,
+) -> ConversationInfo {
+    let row = &room.row;
+    let own = room.member(user);
+    let counts = own.filter(|own| own.role.is_present());
+    let members = room.members().iter().filter(|m| m.role.is_present());
+    // In a copy of another cluster's room, only local members are known. A user who was removed
+    // from a private room learns of the removal, but gets no member list.
+    let is_whole = room.shares_markers() && row.original.is_none();
+    let is_shown = with_members && is_whole && room.is_visible_to(user);
+    let members = members.filter(|_| is_shown);
+    ConversationInfo {
+        id: row.id,
+        kind: rustchat_chat::write::Kind::Room,
+        members: members.map(|m| member(state, m)).collect(),
+        last_seq: row.last_seq,
+        title: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
+        last_at_ms: row.last_at_ms,
+        room: Some(RoomInfo {
+            topic: row.topic.clone(),
+            private: row.private,
+            moderated: row.moderated,
+            archived: row.archived,
+            default: row.default,
+            shared_history: row.shared_from.is_some(),
+            members: u32::try_from(room.size()).unwrap_or(u32::MAX),
+            version: row.version,
+            role: room.role(user),
+            notify: own.map_or_else(Default::default, |own| own.notify),
+            visible_from: own
+                .map_or(row.shared_from.unwrap_or(0), |own| own.visible_from)
+                .max(if row.space.removed_upto > 0 { row.space.removed_upto + 1 } else { 0 }),
+            pushed_from: row.last_seq + 1,
+            read: counts.map_or(0, |own| own.read),
+            unread: counts.map_or(0, |own| room.unread(own)),
+            mentions: counts.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
+            since: counts.map_or(0, |own| own.since),
+        }),
+    }
+}
+
+/// Sets the first seq that is pushed.
+pub(super) fn with_start(mut info: ConversationInfo, pushed_from: u64) -> ConversationInfo {
+    if let Some(room) = &mut info.room {
+        room.pushed_from = pushed_from;
+    }
+    info
+}

@@ -1,0 +1,467 @@
+//! Drives one session: its socket, mailbox, queries and timers. The decisions are made in
+//! [`super`].
+
+mod driver;
+
+pub(crate) use driver::Driver;
+
+use super::{Output, PeerKind, Session};
+use crate::context::{ServerContext, cluster_state};
+use crate::federation::links::{self, RelayedDevice};
+use crate::federation::relay::{self, RelayedClient};
+use crate::hub::SessionEvents;
+use crate::login_limits::{Eviction, LoginPermit};
+use crate::presence::Receiver;
+use crate::search::SearchOrder;
+use crate::shares::Share;
+use bytes::Bytes;
+use futures::FutureExt;
+use futures::stream::StreamExt;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_federation::guest_access::distrusted;
+use rustchat_net::connection::{ConnError, Reader, Writer, frames};
+use rustchat_net::tls::Stream;
+use rustchat_store::disk::DiskRoom;
+use rustchat_wire::client;
+use rustchat_wire::message::{Challenge, ClientMsg, ServerMsg};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::time::{sleep_until, timeout};
+
+/// Frames or deliveries that are handled in a row before the socket is written again.
+const BATCH: usize = 16;
+/// Time for a disconnected client to read its last message.
+pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
+const BUSY_RETRY_AFTER_MS: u32 = 500;
+
+/// Permits that a session holds.
+pub(crate) struct Permits {
+    /// For a session; held until the end.
+    pub _session: OwnedSemaphorePermit,
+    /// For a connection that has not logged in; released at the login.
+    pub before_login: Option<LoginPermit>,
+}
+
+struct SessionTask {
+    ctx: Arc<ServerContext>,
+    driver: Driver,
+    session: Session,
+    reader: Reader,
+    writer: Writer,
+    /// The search that runs: its request number and the encoded messages that it returns.
+    search: Option<(u32, mpsc::Receiver<Bytes>)>,
+    closing: bool,
+    held: usize,
+    /// Set if the connection is not for chat: its purpose, and the challenge it must sign.
+    handed_off: Option<(PeerKind, Challenge)>,
+    heard: Instant,
+    taken: Instant,
+    /// Since when the output buffer has been full. Nothing is read from the client then.
+    unread: Option<Instant>,
+}
+
+/// Serves a client until it disconnects or the server stops.
+pub(crate) async fn serve(
+    ctx: Arc<ServerContext>,
+    stream: Stream,
+    peer: SocketAddr,
+    permits: Permits,
+) {
+    if let Err(error) = serve_any(ctx, stream, peer, permits).await {
+        tracing::debug!(%peer, %error, "a client's connection ended");
+    }
+}
+
+async fn serve_any(
+    ctx: Arc<ServerContext>,
+    stream: Stream,
+    peer: SocketAddr,
+    permits: Permits,
+) -> Result<(), ConnError> {
+    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, None)?;
+    let Some(HandedOff { to, challenge, connection, mut permits }) = task.run().await? else {
+        return Ok(());
+    };
+    let Some(permit) = permits.before_login.take() else { return Ok(()) };
+    match to {
+        // Boxed: few clients need it, and it would enlarge the task of every other one.
+        PeerKind::Guest => Box::pin(relay::relay(&ctx, connection, challenge, permit)).await,
+        PeerKind::Operator => {
+            Box::pin(crate::admin::serve_remote(ctx, connection, challenge, peer, permit)).await
+        }
+        PeerKind::Cluster => {
+            let served = links::serve(&ctx, connection, challenge, || drop(permit));
+            match Box::pin(served).await? {
+                Some(relayed) => Box::pin(serve_relayed(ctx, relayed, peer, permits)).await,
+                None => Ok(()),
+            }
+        }
+    }
+}
+
+/// Serves a device of a local user that another cluster relays.
+async fn serve_relayed(
+    ctx: Arc<ServerContext>,
+    relayed: RelayedDevice,
+    peer: SocketAddr,
+    permits: Permits,
+) -> Result<(), ConnError> {
+    let user = relayed.user;
+    let by = relayed.by.cluster;
+    let Some(arrived) = relay::accept_relayed(&ctx, relayed, peer).await? else { return Ok(()) };
+    let RelayedClient { stream, permit, slot } = arrived;
+    let permits = Permits { before_login: Some(permit), ..permits };
+    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, Some(user))?;
+    let served = tokio::select! {
+        served = task.run() => served.map(drop),
+        () = distrusted(&*ctx, by) => Ok(()),
+    };
+    drop(slot);
+    served
+}
+
+/// A connection that is not for chat.
+struct HandedOff {
+    to: PeerKind,
+    challenge: Challenge,
+    connection: (Reader, Writer),
+    permits: Permits,
+}
+
+/// Boxed, because an async fn that takes `self` by value stores it twice.
+impl SessionTask {
+    fn new(
+        ctx: Arc<ServerContext>,
+        stream: Stream,
+        peer: SocketAddr,
+        permits: Permits,
+        relayed_for: Option<UserId>,
+    ) -> io::Result<Box<Self>> {
+        let (mut reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        reader.require_minimum_rate();
+        let now = Instant::now();
+        let cluster = cluster_state(&ctx.status());
+        let session = Session::new(ctx.current_setup(), cluster, rand::random(), now);
+        Ok(Box::new(Self {
+            session: session.relayed_for(relayed_for),
+            search: None,
+            closing: false,
+            held: 0,
+            handed_off: None,
+            heard: now,
+            taken: now,
+            unread: None,
+            driver: Driver::new(Arc::clone(&ctx), peer, "chat", permits),
+            ctx,
+            reader,
+            writer,
+        }))
+    }
+
+    /// Runs the session. Returns the connection if it is not for chat.
+    async fn run(mut self: Box<Self>) -> Result<Option<HandedOff>, ConnError> {
+        let ended = self.run_until_closed().await;
+        self.ctx.held.fetch_sub(self.held, Ordering::Relaxed);
+        if let Some((to, challenge)) = self.handed_off.filter(|_| ended.is_ok()) {
+            self.writer.flush_all().await?;
+            let Self { reader, writer, driver: Driver { permits, .. }, .. } = *self;
+            return Ok(Some(HandedOff { to, challenge, connection: (reader, writer), permits }));
+        }
+        drop(self.driver.permits.before_login.take());
+        if ended.is_ok() && self.closing {
+            drop(timeout(CLOSE_TIMEOUT, self.close()).await);
+        }
+        ended.map(|()| None)
+    }
+
+    async fn run_until_closed(&mut self) -> Result<(), ConnError> {
+        let mut cluster = self.ctx.cluster.clone();
+        let mut draining = self.ctx.draining.clone();
+        let stop = self.ctx.stop.clone();
+        draining.mark_unchanged();
+        // A drain sends away all clients that are logged in or about to be. Clients that connect to
+        // a server after it was drained found no other one, and stay until the next drain.
+        let mut leaves = false;
+        while !self.closing {
+            let room = self.writer.pending() < limits::SESSION_OUT_BYTES;
+            let tick = self.next_tick(room);
+            self.note_reading(room);
+            tokio::select! {
+                () = stop.cancelled() => self.session.on_shutdown(),
+                out = evicted(self.driver.permits.before_login.as_ref()) => return self.evict(out),
+                frame = self.reader.next(), if room => match frame? {
+                    Some(frame) => {
+                        self.handle_batch(frame, |task| task.reader.buffered(), Self::on_frame)?;
+                    }
+                    None => return Ok(()),
+                },
+                Some(answer) = self.driver.queries.next(), if room && !self.driver.queries.is_empty() => {
+                    self.session.on_answer(answer, Instant::now());
+                }
+                found = next_found(&mut self.search), if room => match found {
+                    Some(frame) => self.push_encoded(frame),
+                    None => self.search = None,
+                },
+                delivery = self.driver.mailbox.next(room) => if let Some(delivery) = delivery {
+                    let next = |task: &mut Self| Ok(task.driver.mailbox.try_next());
+                    self.handle_batch(delivery, next, |task, it| Ok(task.on_delivery(it)))?;
+                },
+                written = self.writer.flush_some(), if self.writer.pending() > 0 => {
+                    written?;
+                    self.taken = Instant::now();
+                }
+                Ok(()) = cluster.changed() => {
+                    let state = *cluster.borrow_and_update();
+                    self.session.on_cluster(state, Instant::now());
+                }
+                Ok(()) = draining.changed() => leaves = *draining.borrow_and_update(),
+                () = sleep_until(tick.into()) => self.on_tick(room)?,
+            }
+            self.check_flags();
+            self.act();
+            if leaves && self.session.is_logged_in() {
+                leaves = false;
+                self.session.on_drain();
+            }
+            self.advance();
+            self.account_for_held();
+        }
+        Ok(())
+    }
+
+    /// Tells the client why it is disconnected. An evicted client is not waited for, since its slot
+    /// is already in use.
+    fn evict(&mut self, out: Eviction) -> Result<(), ConnError> {
+        self.push(&out.message());
+        self.closing = true;
+        if out == Eviction::Displaced {
+            drop(self.writer.finish().now_or_never());
+            return Err(io::Error::other("closed to make room for another client").into());
+        }
+        Ok(())
+    }
+
+    /// Tracks pauses in reading. A partial frame cannot be completed during one, so its deadline is
+    /// extended.
+    fn note_reading(&mut self, room: bool) {
+        if !room {
+            self.unread.get_or_insert_with(Instant::now);
+        } else if let Some(since) = self.unread.take() {
+            self.reader.extend_deadline(since.elapsed());
+        }
+    }
+
+    /// When to disconnect a client that has stopped reading, or reads too slowly.
+    fn stuck_at(&self) -> Instant {
+        let nothing = self.taken + limits::CLIENT_WRITE_TIMEOUT;
+        self.unread.map_or(nothing, |since| nothing.min(since + limits::CLIENT_SLOW))
+    }
+
+    fn next_tick(&self, room: bool) -> Instant {
+        let time_limit = if room { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
+        self.session.next_tick().map_or(time_limit, |tick| tick.min(time_limit))
+    }
+
+    fn on_tick(&mut self, room: bool) -> Result<(), ConnError> {
+        let now = Instant::now();
+        let silent = room && now >= self.heard + limits::CLIENT_SILENCE;
+        let stuck = !room && now >= self.stuck_at();
+        if silent || stuck {
+            return Err(io::Error::from(io::ErrorKind::TimedOut).into());
+        }
+        self.session.on_tick(now);
+        Ok(())
+    }
+
+    fn check_flags(&mut self) {
+        if self.driver.mailbox.revoked() {
+            self.session.on_revoked();
+        }
+        if self.driver.mailbox.replaced() {
+            self.session.on_replaced();
+        }
+        let room = self.writer.pending() < limits::SESSION_OUT_BYTES;
+        if room && self.driver.mailbox.take_behind() {
+            self.session.on_behind(Instant::now());
+        }
+        if room && let Some(news) = self.driver.mailbox.take_presence() {
+            self.session.on_presence(news, Instant::now());
+        }
+    }
+
+    /// Handles `first` and the items queued behind it, up to [`BATCH`] in all. Stops early when
+    /// `handle` returns false or the output buffer is full. Every item that `next` takes from its
+    /// queue is handled.
+    fn handle_batch<T>(
+        &mut self,
+        first: T,
+        next: impl Fn(&mut Self) -> Result<Option<T>, ConnError>,
+        handle: impl Fn(&mut Self, T) -> Result<bool, ConnError>,
+    ) -> Result<(), ConnError> {
+        let mut item = first;
+        for handled in 1.. {
+            let is_open = handle(self, item)?;
+            if !is_open || handled == BATCH || self.writer.pending() >= limits::SESSION_OUT_BYTES {
+                break;
+            }
+            let Some(queued) = next(self)? else { break };
+            item = queued;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the session can take another delivery.
+    fn on_delivery(&mut self, delivery: SessionEvents) -> bool {
+        if self.driver.mailbox.revoked() || self.driver.mailbox.replaced() {
+            // Events after the end of this session are not for it.
+            self.check_flags();
+            return false;
+        }
+        self.session.on_events(delivery, Instant::now());
+        self.act();
+        true
+    }
+
+    /// Returns whether the session can take another frame.
+    fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
+        self.heard = Instant::now();
+        let (message, with_changes) = client::decode_request(frame)?;
+        match self.capacity_refusal(&message) {
+            Some(answer) => {
+                self.closing |= matches!(answer, ServerMsg::GoAway { .. });
+                self.push(&answer);
+            }
+            None => self.session.on_frame(message, self.heard),
+        }
+        self.driver.with_changes = with_changes;
+        self.act();
+        self.driver.with_changes = false;
+        self.account_for_held();
+        Ok(!self.closing)
+    }
+
+    /// The answer to messages for which there is no room, on disk or in memory.
+    fn capacity_refusal(&self, message: &ClientMsg) -> Option<ServerMsg> {
+        let ClientMsg::Send { runs, .. } = message else { return None };
+        if let Some(device) = self.driver.device.filter(|_| !runs.is_empty())
+            && self.ctx.node.room() != DiskRoom::Enough
+        {
+            return Some(self.ctx.disk_full.answer(device, Instant::now()));
+        }
+        // A user can have more than their share only if all users together have.
+        let all = self.ctx.held.load(Ordering::Relaxed);
+        let is_over = |own: &Share| own.of_user() > limits::USER_HELD_BYTES;
+        let full = all > limits::HELD_BYTES
+            || (all > limits::USER_HELD_BYTES && self.driver.held.as_ref().is_some_and(is_over));
+        full.then_some(ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS })
+    }
+
+    fn account_for_held(&mut self) {
+        let held = self.session.held_bytes();
+        if let Some(own) = self.driver.held.as_mut().filter(|_| held != self.held) {
+            own.set(held);
+        }
+        if held > self.held {
+            self.ctx.held.fetch_add(held - self.held, Ordering::Relaxed);
+        } else {
+            self.ctx.held.fetch_sub(self.held - held, Ordering::Relaxed);
+        }
+        self.held = held;
+    }
+
+    /// Lets the session continue while the output buffer has room.
+    fn advance(&mut self) {
+        while !self.closing
+            && self.writer.pending() < limits::SESSION_OUT_BYTES
+            && self.session.advance(Instant::now())
+        {
+            self.act();
+        }
+        self.act();
+    }
+
+    fn push(&mut self, message: &ServerMsg) {
+        let payload = client::encode_server(message);
+        if let ServerMsg::Presence(_) = message {
+            self.ctx.setup.presence.add_sent(Receiver::Clients, payload.len());
+        }
+        self.push_encoded(payload);
+    }
+
+    fn push_encoded(&mut self, payload: Bytes) {
+        if self.writer.pending() == 0 {
+            // The buffer was empty: the time without progress starts now.
+            self.taken = Instant::now();
+        }
+        self.writer.push_shared(payload);
+    }
+
+    /// Executes the session's outputs.
+    fn act(&mut self) {
+        for output in self.driver.execute(&mut self.session) {
+            match output {
+                Output::Send(message) => self.push(&message),
+                Output::Encoded(payload) => self.push_encoded(payload),
+                Output::FinishLogin { .. } => self.reader.set_limit(limits::FRAME_CLIENT),
+                Output::Search(order) => self.start_search(order),
+                Output::StopSearch(request) => {
+                    drop(self.search.take_if(|(running, _)| *running == request));
+                }
+                Output::HandOff { to, challenge } => {
+                    self.handed_off = Some((to, challenge));
+                    self.closing = true;
+                }
+                Output::Close => self.closing = true,
+                // The driver has executed the others.
+                _ => {}
+            }
+        }
+    }
+
+    fn start_search(&mut self, order: SearchOrder) {
+        // End the previous search first.
+        self.search = None;
+        let request = order.request;
+        let history = self.ctx.history.clone();
+        let state = self.ctx.setup.state.clone();
+        match self.ctx.searches.start(history, state, order) {
+            Some(found) => self.search = Some((request, found)),
+            None => {
+                let refusal = Refusal::SearchBusy;
+                let text = String::new();
+                self.push(&ServerMsg::Refused { request, refusal, text });
+            }
+        }
+    }
+
+    /// Sends what is left, then waits for the client to close: closing while it still sends would
+    /// reset the connection and lose the last message.
+    async fn close(&mut self) -> Result<(), ConnError> {
+        self.writer.finish().await?;
+        while self.reader.next().await?.is_some() {}
+        Ok(())
+    }
+}
+
+/// The next message of a search; `None` at its end.
+async fn next_found(search: &mut Option<(u32, mpsc::Receiver<Bytes>)>) -> Option<Bytes> {
+    match search {
+        Some((_, found)) => found.recv().await,
+        None => std::future::pending().await,
+    }
+}
+
+/// Resolves when a client that has not logged in must be disconnected.
+pub(crate) async fn evicted(permit: Option<&LoginPermit>) -> Eviction {
+    match permit {
+        Some(permit) => permit.evicted().await,
+        None => std::future::pending().await,
+    }
+}

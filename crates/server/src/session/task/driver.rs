@@ -1,0 +1,180 @@
+//! Connects a session to the rest of its server, whichever protocol the client speaks.
+
+use super::Permits;
+use crate::context::{ServerContext, lock};
+use crate::hub::Mailbox;
+use crate::presence::VisibleSession;
+use crate::session::{Output, QueryResult, Session, queries};
+use crate::shares::Share;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use rustchat_chat::command::Command;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_raft::SubmitError;
+use rustchat_store::disk::DiskRoom;
+use rustchat_wire::log;
+use rustchat_wire::message::ServerMsg;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+pub(crate) struct Driver {
+    ctx: Arc<ServerContext>,
+    peer: SocketAddr,
+    /// The protocol, for the audit trail.
+    via: &'static str,
+    pub mailbox: Mailbox,
+    pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
+    pub permits: Permits,
+    /// Set while the outputs of a fetch are executed that also asks for later changes. The
+    /// session's messages have no field for that.
+    pub with_changes: bool,
+    /// Set at the login.
+    pub device: Option<DeviceId>,
+    /// The bytes of this session's messages that wait to be committed. Set at the login.
+    pub held: Option<Share>,
+    /// Counts the session against its user's limit.
+    place: Option<Share>,
+    /// Shows the user as online.
+    visible: Option<VisibleSession>,
+}
+
+impl Driver {
+    pub fn new(
+        ctx: Arc<ServerContext>,
+        peer: SocketAddr,
+        via: &'static str,
+        permits: Permits,
+    ) -> Self {
+        let mailbox = ctx.hub.attach();
+        let queries = FuturesUnordered::new();
+        Self {
+            ctx,
+            peer,
+            via,
+            mailbox,
+            queries,
+            permits,
+            with_changes: false,
+            device: None,
+            held: None,
+            place: None,
+            visible: None,
+        }
+    }
+
+    /// Executes the session's outputs. Returns those that concern its connection.
+    pub(crate) fn execute(&mut self, session: &mut Session) -> Vec<Output> {
+        let pushed = session.take_pushed();
+        if pushed > 0 {
+            self.ctx.counts.delivered.fetch_add(pushed, Ordering::Relaxed);
+        }
+        let mut rest = Vec::new();
+        loop {
+            let outputs = session.outputs();
+            let mut busy = false;
+            if outputs.is_empty() {
+                break;
+            }
+            for output in outputs {
+                match output {
+                    Output::Submit(command) => busy = self.submit(session, &command, busy),
+                    other => rest.extend(self.execute_one(session, other)),
+                }
+            }
+        }
+        for attempt in session.take_logins() {
+            self.ctx.audit.record(attempt.entry(self.peer.ip(), self.via));
+        }
+        if let Some(permit) = &mut self.permits.before_login {
+            permit.set_busy(!self.queries.is_empty());
+        }
+        rest
+    }
+
+    fn execute_one(&mut self, session: &mut Session, output: Output) -> Option<Output> {
+        match output {
+            Output::Send(ref message) => {
+                self.count(message);
+                if let Some(permit) = &mut self.permits.before_login {
+                    permit.on_sent(message);
+                }
+                return Some(output);
+            }
+            Output::Ask(query) => {
+                let ctx = Arc::clone(&self.ctx);
+                let peer = self.peer.ip();
+                let answer = queries::answer(ctx, peer, query, self.with_changes);
+                self.queries.push(Box::pin(answer));
+            }
+            Output::BeginLogin(device) => self.mailbox.begin_login(device),
+            Output::FinishLogin { user, device, epoch } => {
+                self.mailbox.finish_login(user, device, epoch);
+                self.device = Some(device);
+                self.held = Some(self.ctx.held_by_user.open(user));
+                self.place = self.ctx.sessions_by_user.take_one(user, limits::USER_SESSIONS);
+                if self.place.is_none() {
+                    session.on_too_many();
+                }
+                drop(self.permits.before_login.take());
+                return Some(output);
+            }
+            Output::Marks(advances) => {
+                lock(&self.ctx.marks.0).advance(&advances);
+                self.ctx.marks.1.notify_one();
+            }
+            Output::WatchPresence(wanted) => self.mailbox.watch_presence(wanted),
+            Output::Show(user, visible) => self.show(user, visible),
+            Output::Writing(writer) => self.ctx.setup.presence.write(writer),
+            other => return Some(other),
+        }
+        None
+    }
+
+    fn count(&self, message: &ServerMsg) {
+        if let ServerMsg::Ack(ack) = message {
+            let taken =
+                ack.outcomes.iter().filter(|run| matches!(run.outcome, Outcome::Committed { .. }));
+            let messages = taken.map(|run| u64::from(run.count)).sum();
+            self.ctx.counts.accepted.fetch_add(messages, Ordering::Relaxed);
+        }
+    }
+
+    /// Lets others see that the user is online, or not.
+    fn show(&mut self, user: UserId, visible: bool) {
+        if visible {
+            self.visible.get_or_insert_with(|| self.ctx.setup.presence.enter(user));
+        } else if let Some(visible) = self.visible.take() {
+            visible.hide();
+        }
+    }
+
+    /// Submits a command to Raft. Returns whether Raft is too busy: further sends are skipped then,
+    /// since they would only leave a gap.
+    fn submit(&mut self, session: &mut Session, command: &Command, busy: bool) -> bool {
+        if let Some(permit) = &mut self.permits.before_login {
+            permit.begin_login();
+        }
+        let messages = match command {
+            Command::Send(_) if busy => return true,
+            // The session accepted it before the disks filled up; the client sends it again.
+            Command::Send(_) if self.ctx.node.room() != DiskRoom::Enough => {
+                session.on_submit_failed(command, SubmitError::Busy, Instant::now());
+                return true;
+            }
+            Command::Send(send) => send.bodies.len(),
+            _ => 1,
+        };
+        match self.ctx.node.submit(log::encode_command(command), messages) {
+            Ok(()) => busy,
+            Err(error) => {
+                session.on_submit_failed(command, error, Instant::now());
+                // Only a rejected send leaves a gap.
+                busy || (error == SubmitError::Busy && matches!(command, Command::Send(_)))
+            }
+        }
+    }
+}

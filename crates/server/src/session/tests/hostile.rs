@@ -1,0 +1,110 @@
+//! Clients that send any message in any order.
+
+use super::login::{hello, register, server};
+use super::world::{Server, block_on};
+use crate::placement::Destination;
+use crate::session::queries;
+use crate::session::{Failure, Output, PasswordChange, Query, QueryResult, Session, Verified};
+use bytes::Bytes;
+use rand::Rng;
+use rand::rngs::StdRng;
+use rustchat_chat::command::Command;
+use rustchat_chat::limits;
+use rustchat_chat::scripts::seeds;
+use rustchat_chat::state::FORMAT;
+use rustchat_wire::message::{ClientMsg, ClusterState, Cursor};
+use rustchat_wire::random;
+use std::time::{Duration, Instant};
+
+fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
+    let failure = [Failure::Busy(5), Failure::NoQuorum, Failure::NoHolder, Failure::Failed]
+        [rng.random_range(0..4)];
+    let fine = rng.random_bool(0.9);
+    let result = |fine| if fine { Ok(()) } else { Err(failure) };
+    match query {
+        Query::Destination { .. } => QueryResult::Destination(Destination::Here, None),
+        Query::Hash(_) => QueryResult::Hashed(result(fine).map(|()| ("hash".to_owned(), [3; 32]))),
+        Query::Verify { name, .. } => QueryResult::Verified(result(fine).map(|()| {
+            let user = server.state.read(|r| r.state.user_named(&name).map(|u| u.id));
+            user.map(|user| Verified { user, passwords: 0, token: [4; 32] })
+        })),
+        Query::NewPassword { wanted, .. } => QueryResult::NewPassword {
+            request: wanted.request,
+            keep_devices: wanted.keep_devices,
+            result: result(fine).map(|()| PasswordChange::AlreadySet),
+        },
+        Query::Barrier => QueryResult::Barrier(result(fine)),
+        Query::Applied(_) => QueryResult::Applied(fine),
+        Query::Page(wanted) => {
+            let page = block_on(queries::page(&server.history, wanted));
+            QueryResult::Page(wanted.conversation, page.map_err(|_| failure))
+        }
+        Query::Outcomes { device, from, to } => {
+            let found = queries::outcomes(&server.history, &server.state, device, from, to);
+            QueryResult::Outcomes(block_on(found).map_err(|_| failure))
+        }
+        Query::Futile(_, changes) => QueryResult::Futile(result(fine).map(|()| changes)),
+        Query::Where
+        | Query::Status(_)
+        | Query::History(..)
+        | Query::Message { .. }
+        | Query::Lookup { .. }
+        | Query::IrcAccess { .. }
+        | Query::Certify { .. } => QueryResult::Request(Bytes::new()),
+    }
+}
+
+/// What a correct client would send next, or any other message.
+fn message(rng: &mut StdRng, k: usize) -> ClientMsg {
+    let token = Bytes::from(vec![2; 32]);
+    match k {
+        0 if rng.random_bool(0.9) => ClientMsg::Hello(hello(2)),
+        1 if rng.random_bool(0.8) => {
+            ClientMsg::Token { name: "bob".to_owned(), token, signature: Bytes::new() }
+        }
+        2 if rng.random_bool(0.8) => {
+            let cursor = Cursor::default();
+            let have = random::list(rng, 0, |rng| (random::conversation(rng), random::number(rng)));
+            ClientMsg::Resume { cursor, have }
+        }
+        _ => random::client_msg(rng),
+    }
+}
+
+#[test]
+fn nothing_a_client_says_ends_the_server_or_fills_it() {
+    let server = server(vec![register("carol", 3), Command::SetFormat(FORMAT)]);
+    let mut live = 0;
+    seeds(3_000, |rng| {
+        let mut now = Instant::now();
+        let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
+        let mut session = Session::new(server.setup(1), cluster, rng.random(), now);
+        for k in 0..30 {
+            now += Duration::from_millis(rng.random_range(0..400));
+            session.on_frame(message(rng, k), now);
+            session.on_tick(now);
+            while session.advance(now) {}
+            for _ in 0..100 {
+                let outputs = session.outputs();
+                if outputs.is_empty() {
+                    break;
+                }
+                for output in outputs {
+                    match output {
+                        Output::Ask(query) => {
+                            session.on_answer(answer(rng, &server, query), now);
+                        }
+                        Output::Submit(command @ Command::Attach(_)) => {
+                            server.state.write(|r| r.state.apply(1, &[command]));
+                            session.on_behind(now);
+                        }
+                        _ => {}
+                    }
+                }
+            }
+            assert!(session.held_bytes() <= limits::WINDOW_BYTES as usize);
+            live += usize::from(session.is_idle());
+        }
+    });
+    assert!(live > 0 || std::env::var_os("RUSTCHAT_SEED").is_some(), "none got in");
+}

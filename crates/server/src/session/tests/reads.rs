@@ -1,0 +1,348 @@
+//! Access rights: every request of a client, in every state of login and membership.
+
+use super::login::{hello, let_in, register, server, welcomed, welcomed_after};
+use super::world::{Server, block_on};
+use crate::session::{Output, Query, Session, queries};
+use rustchat_chat::command::{
+    ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
+};
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::FORMAT;
+use rustchat_chat::write::RoomRole;
+use rustchat_wire::client::decode_server;
+use rustchat_wire::message::{
+    ClientMsg, Cursor, EDITS, Fetch, HAS_EDITS, Hello, MarkEntry, PRESENCE, ROOMS, SendRun,
+    ServerMsg,
+};
+use std::time::Instant;
+
+const ROOM: ConversationId = ConversationId(1);
+
+/// The sender of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Caller {
+    /// Welcomed, not logged in.
+    Unknown,
+    /// Logged in, not resumed.
+    LoggedIn,
+    /// The user with this device: 1 is Alice, 2 is Bob, 3 is Carol, who is in no conversation.
+    Resumed(u8),
+}
+
+/// The result of a request.
+#[derive(Debug, PartialEq, Eq)]
+enum Effect {
+    /// The connection ends, because the request breaks the protocol.
+    Disconnected,
+    Refused(Refusal),
+    /// The page is read from the store.
+    Page,
+    Found(u64),
+    /// These devices are listed.
+    Devices(Vec<u8>),
+    /// The markers of the user with this number move.
+    Moves(u64),
+    Nothing,
+}
+
+pub(super) fn session(server: &Server, who: Caller) -> Session {
+    let device = if let Caller::Resumed(device) = who { device } else { 1 };
+    let mut session = welcomed(server, device);
+    if who == Caller::Unknown {
+        return session;
+    }
+    let_in(server, &mut session, device);
+    if who == Caller::LoggedIn {
+        return session;
+    }
+    let cursor = Cursor::default();
+    let have = Vec::new();
+    session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+    while session.advance(Instant::now()) {}
+    drop(session.outputs());
+    session
+}
+
+fn gets(server: &Server, who: Caller, message: ClientMsg) -> Effect {
+    let mut session = session(server, who);
+    session.on_frame(message, Instant::now());
+    let outputs = session.outputs();
+    if outputs.contains(&Output::Close) {
+        return Effect::Disconnected;
+    }
+    match outputs.into_iter().next() {
+        None => Effect::Nothing,
+        Some(Output::Send(ServerMsg::Refused { request: 5, refusal, .. })) => {
+            Effect::Refused(refusal)
+        }
+        Some(Output::Ask(
+            Query::History(_, Fetch { conversation: ROOM, .. })
+            | Query::Message { conversation: ROOM, .. },
+        )) => Effect::Page,
+        Some(Output::Ask(Query::Lookup { user, .. })) => Effect::Found(user.number),
+        Some(Output::Send(ServerMsg::Devices { devices, .. })) => {
+            Effect::Devices(devices.iter().map(|device| device.id.0[0]).collect())
+        }
+        Some(Output::Marks(advances)) => Effect::Moves(advances[0].user.number),
+        Some(other) => panic!("{other:?}"),
+    }
+}
+
+/// Alice has written to Bob. Carol is in no conversation.
+pub(super) fn talk() -> Server {
+    let bob = UserId { cluster: ClusterId([7; 16]), number: 2 };
+    let send = Send {
+        device: DeviceId([1; 16]),
+        epoch: 1,
+        group: 0,
+        first_number: 1,
+        confirmed: 0,
+        to: Target::User(bob),
+        bodies: vec![Body::text("for bob alone")],
+    };
+    server(vec![register("carol", 3), Command::Send(send)])
+}
+
+#[test]
+fn everybody_reads_what_the_table_says_and_nothing_else() {
+    let server = talk();
+    let request = 5;
+    let fetch = |conversation, current| {
+        ClientMsg::Fetch(Fetch { request, conversation, from: 1, to: 9, current })
+    };
+    let one = |conversation| {
+        let message = MessageId::default();
+        ClientMsg::FetchMessage { request, conversation, message }
+    };
+    let mark = |conversation, user| {
+        ClientMsg::Mark(vec![MarkEntry { conversation, user, delivered: 1, read: 1 }])
+    };
+    let bob = Some(UserId { cluster: ClusterId([7; 16]), number: 2 });
+    let lookup = ClientMsg::Lookup { request, name: "bob".to_owned() };
+    let alice = Caller::Resumed(1);
+    let other = Caller::Resumed(2);
+    let stranger = Caller::Resumed(3);
+    let nowhere = Refusal::NoSuchConversation;
+    let table = [
+        (fetch(ROOM, false), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
+        (fetch(ROOM, true), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
+        (one(ROOM), [Effect::Page, Effect::Page, Effect::Refused(Refusal::NotMember)]),
+        (
+            fetch(ConversationId(9), false),
+            [Effect::Refused(nowhere), Effect::Refused(nowhere), Effect::Refused(nowhere)],
+        ),
+        (lookup, [Effect::Found(1), Effect::Found(2), Effect::Found(3)]),
+        (
+            ClientMsg::Devices { request },
+            [Effect::Devices(vec![1]), Effect::Devices(vec![2]), Effect::Devices(vec![3])],
+        ),
+        // Alice wrote the message, so it counts as read by her.
+        (mark(ROOM, None), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
+        (mark(ROOM, bob), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
+    ];
+    for (message, wanted) in table {
+        for who in [Caller::Unknown, Caller::LoggedIn] {
+            assert_eq!(
+                gets(&server, who, message.clone()),
+                Effect::Disconnected,
+                "{who:?}: {message:?}"
+            );
+        }
+        for (who, wanted) in [alice, other, stranger].into_iter().zip(wanted) {
+            assert_eq!(gets(&server, who, message.clone()), wanted, "{who:?}: {message:?}");
+        }
+    }
+}
+
+#[test]
+fn edits_are_accepted_once_all_servers_are_upgraded() {
+    let mut server = talk();
+    let enter = |server: &Server, device| {
+        let hello = Hello { features: ROOMS | EDITS, ..hello(device) };
+        let mut session = welcomed_after(server, hello);
+        let_in(server, &mut session, device);
+        let cursor = Cursor::default();
+        let have = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        while session.advance(Instant::now()) {}
+        drop(session.outputs());
+        session
+    };
+    let edit = |first_number| {
+        let to = Target::Conversation(ROOM);
+        let bodies = vec![Body::edit("x", MessageId::default())];
+        let runs = vec![SendRun { group: 0, first_number, to, bodies }];
+        ClientMsg::Send { runs, confirmed: first_number - 1 }
+    };
+    let refused = |output: &Output| {
+        matches!(output, Output::Send(ServerMsg::Refused { refusal: Refusal::NoEditsYet, .. }))
+    };
+    let mut early = enter(&server, 1);
+    let mut late = enter(&server, 2);
+    early.on_frame(edit(2), Instant::now());
+    assert!(early.outputs().iter().any(refused));
+    let log = [vec![Vec::new(); 4], vec![vec![Command::SetFormat(FORMAT)]]].concat();
+    while server.apply(&log) {}
+    late.on_frame(ClientMsg::Ping(1), Instant::now());
+    let told = |output: &Output| matches!(output, Output::Send(ServerMsg::Features(now)) if now & HAS_EDITS != 0);
+    assert!(late.outputs().iter().any(told));
+    late.on_frame(edit(1), Instant::now());
+    let outputs = late.outputs();
+    assert!(!outputs.is_empty() && !outputs.iter().any(refused), "{outputs:?}");
+}
+
+/// Only members are told about a conversation and get its messages.
+#[test]
+fn a_stranger_is_told_of_nothing() {
+    let server = talk();
+    let conversations = |device: u8| {
+        let mut session = welcomed(&server, device);
+        let_in(&server, &mut session, device);
+        let cursor = Cursor::default();
+        let have = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        while session.advance(Instant::now()) {}
+        let outputs = session.outputs();
+        let told = outputs.iter().filter(|output| {
+            matches!(
+                output,
+                Output::Send(ServerMsg::Conversations(_)) | Output::Ask(Query::Page(_))
+            )
+        });
+        told.count()
+    };
+    assert_eq!((conversations(1), conversations(2), conversations(3)), (1, 2, 0));
+}
+
+fn user(number: u64) -> UserId {
+    UserId { cluster: ClusterId([7; 16]), number }
+}
+
+/// Alice has written in the private room `#ops`, and then Bob has joined it.
+pub(super) fn with_a_room() -> Server {
+    let change = |number: u8, count: u8, action| {
+        let by = SessionRef { device: DeviceId([number; 16]), epoch: 1 };
+        let by = Requester::User { user: user(number.into()), by };
+        let change = ChangeId([count; 16]);
+        Command::ChangeRoom(ChangeRoom { by, change, room: ROOM, action })
+    };
+    let name = "ops".to_owned();
+    let topic = String::new();
+    let role = |role| RoomAction::SetRole { user: user(2), role };
+    server(vec![
+        register("carol", 3),
+        Command::SetFormat(FORMAT),
+        change(1, 1, RoomAction::Create { name, topic, private: true }),
+        Command::Send(Send {
+            device: DeviceId([1; 16]),
+            epoch: 1,
+            group: 0,
+            first_number: 1,
+            confirmed: 0,
+            to: Target::Conversation(ROOM),
+            bodies: vec![Body::text("for alice alone")],
+        }),
+        change(1, 2, role(RoomRole::Invited)),
+        change(2, 3, role(RoomRole::Member)),
+    ])
+}
+
+#[test]
+fn a_private_room_is_read_by_its_members_from_their_joining_on() {
+    let server = with_a_room();
+    let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: false };
+    let first = |device| {
+        let mut session = session(&server, Caller::Resumed(device));
+        session.on_frame(ClientMsg::Fetch(fetch), Instant::now());
+        match &session.outputs()[..] {
+            [Output::Ask(Query::History(_, fetch))] => Ok(fetch.from),
+            [Output::Send(ServerMsg::Refused { refusal, .. })] => Err(*refusal),
+            other => panic!("{other:?}"),
+        }
+    };
+    let joined = server.state.read(|r| r.state.room(ROOM).unwrap().member(user(2)).unwrap().since);
+    assert!(joined > 2, "after alice has written");
+    assert_eq!([first(1), first(2)], [Ok(1), Ok(joined)]);
+    assert_eq!(first(3), Err(Refusal::NoSuchConversation));
+}
+
+/// Alice gives a user this role in her room.
+fn set_role(server: &Server, number: u64, role: RoomRole) {
+    let by = SessionRef { device: DeviceId([1; 16]), epoch: 1 };
+    let by = Requester::User { user: user(1), by };
+    let change = ChangeId([9; 16]);
+    let action = RoomAction::SetRole { user: user(number), role };
+    let command = Command::ChangeRoom(ChangeRoom { by, change, room: ROOM, action });
+    server.state.write(|r| r.state.apply(99_000, &[command]));
+    assert_eq!(server.state.read(|r| r.state.room(ROOM).unwrap().role(user(number))), role);
+}
+
+#[test]
+fn a_page_is_refused_if_the_user_was_removed_after_the_request() {
+    let server = with_a_room();
+    let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: true };
+    let page = || {
+        let page = queries::history(&server.history, &server.state, user(2), fetch);
+        decode_server(block_on(page).unwrap()).unwrap()
+    };
+    assert!(matches!(page(), ServerMsg::History { runs, .. } if !runs.is_empty()));
+    set_role(&server, 2, RoomRole::None);
+    assert!(matches!(page(), ServerMsg::Refused { request: 5, .. }));
+}
+
+#[test]
+fn only_members_are_told_who_else_is_in_a_private_room_and_online() {
+    let server = with_a_room();
+    for (number, role, members) in [(2, RoomRole::None, 0), (3, RoomRole::Invited, 1)] {
+        let features = ROOMS | PRESENCE;
+        let mut session = welcomed_after(&server, Hello { features, ..hello(number) });
+        let_in(&server, &mut session, number);
+        let cursor = Cursor::default();
+        let have = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        while session.advance(Instant::now()) {}
+        drop(session.outputs());
+        set_role(&server, number.into(), role);
+        session.on_room_changed(ROOM, Some(user(number.into())));
+        match &session.outputs()[..] {
+            [Output::Send(ServerMsg::Conversations(infos))] => {
+                assert_eq!(infos[0].members.len(), members, "{role:?}");
+            }
+            other => panic!("{other:?}"),
+        }
+        assert_eq!(session.presence_tick(), None, "{role:?}");
+    }
+}
+
+#[test]
+fn a_private_room_is_listed_for_its_members_alone() {
+    let server = with_a_room();
+    let listed = |device| {
+        let mut session = session(&server, Caller::Resumed(device));
+        let search = "#OP".to_owned();
+        let after = String::new();
+        session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
+        match &session.outputs()[..] {
+            [Output::Send(ServerMsg::RoomList { rooms, more: false, .. })] => rooms.len(),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!([listed(1), listed(2), listed(3)], [1, 1, 0]);
+}
+
+#[test]
+fn a_client_from_before_rooms_hears_of_none() {
+    let server = with_a_room();
+    for features in [0, ROOMS] {
+        let mut session = welcomed_after(&server, Hello { features, ..hello(2) });
+        let_in(&server, &mut session, 2);
+        let cursor = Cursor::default();
+        let have = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        while session.advance(Instant::now()) {}
+        let told = |output: &Output| matches!(output, Output::Send(ServerMsg::Conversations(_)));
+        assert_eq!(session.outputs().iter().any(told), features == ROOMS);
+    }
+}

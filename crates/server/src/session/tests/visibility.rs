@@ -1,0 +1,415 @@
+//! What members see of edits and reactions on each path, and which of them a session lets pass.
+
+use super::login::{hello, let_in, register, welcomed_after};
+use super::world::{Server, block_on};
+use crate::hub::Mailbox;
+use crate::irc;
+use crate::session::futile::futile;
+use crate::session::{Failure, Output, Query, QueryResult, Session, queries};
+use rustchat_chat::command::{
+    ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target,
+};
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::message::{Body, KIND_NOTE, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::FORMAT;
+use rustchat_chat::write::RoomRole;
+use rustchat_gateways::irc::query::{self, Anchor, Selection};
+use rustchat_wire::client::decode_server;
+use rustchat_wire::message::{ClientMsg, Cursor, EDITS, Fetch, Hello, ROOMS, SendRun, ServerMsg};
+use std::time::{Duration, Instant};
+
+const CLUSTER: ClusterId = ClusterId([7; 16]);
+const ALICE: u8 = 1;
+const BOB: u8 = 2;
+/// A private room and a public one. Alice owns both.
+const BOARD: ConversationId = ConversationId(1);
+const OPS: ConversationId = ConversationId(2);
+
+fn user(who: u8) -> UserId {
+    UserId { cluster: CLUSTER, number: who.into() }
+}
+
+fn message(who: u8, number: u64) -> MessageId {
+    MessageId { origin: CLUSTER, device: DeviceId([who; 16]), group: 0, number }
+}
+
+/// The texts of messages, edits and reactions.
+fn texts(runs: &[Run]) -> Vec<String> {
+    let bodies = runs.iter().flat_map(|run| &run.bodies);
+    let bodies = bodies.filter(|body| body.has_content() && body.kind != KIND_NOTE);
+    bodies.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()
+}
+
+struct Chat {
+    server: Server,
+    log: Vec<Vec<Command>>,
+}
+
+impl Chat {
+    fn new() -> Self {
+        let mut chat = Self { server: Server::new(1), log: Vec::new() };
+        let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
+        chat.commit(vec![found, Command::SetFormat(FORMAT)]);
+        chat.commit(vec![register("alice", ALICE), register("bob", BOB)]);
+        for (room, name, private) in [(BOARD, "board", true), (OPS, "ops", false)] {
+            let name = name.to_owned();
+            let topic = String::new();
+            chat.change(room, RoomAction::Create { name, topic, private });
+            chat.change(room, RoomAction::SetRole { user: user(ALICE), role: RoomRole::Owner });
+        }
+        chat
+    }
+
+    fn commit(&mut self, commands: Vec<Command>) {
+        self.log.push(commands);
+        assert!(self.server.apply(&self.log));
+    }
+
+    fn change(&mut self, room: ConversationId, action: RoomAction) {
+        let change = ChangeId((self.log.len() as u128).to_be_bytes());
+        let by = Requester::Operator;
+        self.commit(vec![Command::ChangeRoom(ChangeRoom { by, change, room, action })]);
+    }
+
+    fn add_bob(&mut self, room: ConversationId) {
+        self.change(room, RoomAction::SetRole { user: user(BOB), role: RoomRole::Member });
+    }
+
+    fn last_number(&self, who: u8) -> u64 {
+        let device = DeviceId([who; 16]);
+        self.server.state.read(|r| r.state.sent(device, 0).map_or(0, |sent| sent.last_number))
+    }
+
+    /// Commits Alice's bodies unchecked, as a server of version 0.2.0 does. Returns the first ID.
+    fn post(&mut self, room: ConversationId, bodies: &[Body]) -> MessageId {
+        let device = DeviceId([ALICE; 16]);
+        let confirmed = self.last_number(ALICE);
+        let first_number = confirmed + 1;
+        let to = Target::Conversation(room);
+        let bodies = bodies.into();
+        let send = Send { device, epoch: 0, group: 0, first_number, confirmed, to, bodies };
+        self.commit(vec![Command::Send(send)]);
+        message(ALICE, first_number)
+    }
+
+    fn fetch(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
+        let fetch = Fetch { request: 1, conversation, from: 1, to: u64::MAX, current: false };
+        let page = queries::history(&self.server.history, &self.server.state, user(who), fetch);
+        match decode_server(block_on(page).unwrap()).unwrap() {
+            ServerMsg::History { runs, .. } => runs,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// A page with its later changes, and the seq at which it ends.
+    fn page(&self, who: u8, conversation: ConversationId, to: u64) -> (Vec<Run>, u64) {
+        let fetch = Fetch { request: 1, conversation, from: 1, to, current: false };
+        let Server { history, state, .. } = &self.server;
+        let page = block_on(queries::history(history, state, user(who), fetch)).unwrap();
+        let page = block_on(queries::with_later_changes(history, state, user(who), page));
+        match decode_server(page.unwrap()).unwrap() {
+            ServerMsg::History { runs, to, .. } => (runs, to),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn last_seq(&self, conversation: ConversationId) -> u64 {
+        self.server.state.read(|r| r.state.last_seq(conversation)).unwrap()
+    }
+
+    fn irc_history(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
+        let from = Anchor::End;
+        let towards = Some(Anchor::Start);
+        let wanted =
+            Selection { conversation, from, towards, limit: 100, events: true, deletions: true };
+        let Server { history, state, .. } = &self.server;
+        let answer = irc::history::answer(history, state, user(who), query::Query::History(wanted));
+        block_on(answer).unwrap().runs
+    }
+}
+
+/// A session, and what its client has received.
+struct Online {
+    session: Session,
+    mailbox: Mailbox,
+    now: Instant,
+    pushed: Vec<Run>,
+    outcomes: Vec<Result<(), Refusal>>,
+    pages_read: usize,
+    /// This many checks of changes fail first.
+    failing_checks: usize,
+}
+
+impl Online {
+    fn new(chat: &mut Chat, who: u8) -> Self {
+        let hello = Hello { features: ROOMS | EDITS, ..hello(who) };
+        let mut session = welcomed_after(&chat.server, hello);
+        let_in(&chat.server, &mut session, who);
+        let mailbox = chat.server.hub.attach();
+        let now = Instant::now();
+        mailbox.finish_login(user(who), DeviceId([who; 16]), u64::MAX);
+        let have = vec![(BOARD, 0), (OPS, 0)];
+        session.on_frame(ClientMsg::Resume { cursor: Cursor::default(), have }, now);
+        let pushed = Vec::new();
+        let outcomes = Vec::new();
+        let mut online =
+            Self { session, mailbox, now, pushed, outcomes, pages_read: 0, failing_checks: 0 };
+        online.run(chat);
+        online
+    }
+
+    /// Drives the session until it has nothing to do.
+    fn run(&mut self, chat: &mut Chat) {
+        loop {
+            while let Some(events) = self.mailbox.try_next() {
+                self.session.on_events(events, self.now);
+            }
+            while self.session.advance(self.now) {}
+            let outputs = self.session.outputs();
+            if outputs.is_empty() {
+                return;
+            }
+            outputs.into_iter().for_each(|output| self.execute(chat, output));
+        }
+    }
+
+    fn execute(&mut self, chat: &mut Chat, output: Output) {
+        let Server { history, state, .. } = &chat.server;
+        match output {
+            Output::Ask(Query::Page(wanted)) => {
+                self.pages_read += 1;
+                let page = block_on(queries::page(history, wanted)).unwrap();
+                self.session.on_answer(QueryResult::Page(wanted.conversation, Ok(page)), self.now);
+            }
+            Output::Ask(Query::Futile(..)) if self.failing_checks > 0 => {
+                self.failing_checks -= 1;
+                self.session.on_answer(QueryResult::Futile(Err(Failure::NoQuorum)), self.now);
+                self.now += Duration::from_millis(600);
+                self.session.on_tick(self.now);
+            }
+            Output::Ask(Query::Futile(user, changes)) => {
+                let found = block_on(futile(history, state, user, &changes)).unwrap();
+                self.session.on_answer(QueryResult::Futile(Ok(found)), self.now);
+            }
+            Output::Submit(command) => chat.commit(vec![command]),
+            Output::Encoded(frame) => match decode_server(frame).unwrap() {
+                ServerMsg::Push { runs, .. } => self.pushed.extend(runs),
+                other => panic!("{other:?}"),
+            },
+            Output::Send(ServerMsg::Ack(ack)) => {
+                for run in ack.outcomes {
+                    let result = match run.outcome {
+                        Outcome::Refused(refusal) => Err(refusal),
+                        _ => Ok(()),
+                    };
+                    self.outcomes.extend((0..run.count).map(|_| result));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Sends bodies in one run, and returns their outcomes.
+    fn send(
+        &mut self,
+        chat: &mut Chat,
+        (who, to): (u8, Target),
+        bodies: &[Body],
+    ) -> Vec<Result<(), Refusal>> {
+        let confirmed = chat.last_number(who);
+        let run = SendRun { group: 0, first_number: confirmed + 1, to, bodies: bodies.into() };
+        self.session.on_frame(ClientMsg::Send { runs: vec![run], confirmed }, self.now);
+        self.run(chat);
+        std::mem::take(&mut self.outcomes)
+    }
+}
+
+/// Checks what Bob gets by catching up, as history, and over IRC.
+#[track_caller]
+fn assert_bob_reads(chat: &mut Chat, room: ConversationId, expected: &[&str]) {
+    let mut caught_up = Online::new(chat, BOB).pushed;
+    caught_up.retain(|run| run.conversation == room);
+    assert!(caught_up.windows(2).all(|pair| pair[0].last_seq() + 1 == pair[1].first_seq));
+    assert_eq!(texts(&caught_up), expected);
+    assert_eq!(texts(&chat.fetch(BOB, room)), expected);
+    assert_eq!(texts(&chat.irc_history(BOB, room)), expected);
+}
+
+#[test]
+fn changes_of_a_hidden_message_are_hidden() {
+    let mut chat = Chat::new();
+    let hidden = chat.post(BOARD, &[Body::text("secret")]);
+    let elsewhere = chat.post(OPS, &[Body::text("in another room")]);
+    chat.add_bob(BOARD);
+    let mut bob = Online::new(&mut chat, BOB);
+    let shown = chat.post(BOARD, &[Body::text("helo")]);
+    let edit = chat.post(BOARD, &[Body::edit("secret 2", hidden), Body::edit("hello", shown)]);
+    let changes = [
+        Body::reaction("secret 3", hidden),
+        Body::edit("secret 4", edit),
+        Body::edit("secret 5", elsewhere),
+        Body::reply("an answer", hidden),
+        Body::reaction("👍", shown),
+    ];
+    bob.run(&mut chat);
+    for change in changes {
+        chat.post(BOARD, &[change]);
+        bob.run(&mut chat);
+    }
+    let expected = ["helo", "hello", "an answer", "👍"];
+    assert_eq!(texts(&bob.pushed), expected);
+    assert_bob_reads(&mut chat, BOARD, &expected);
+    assert!(texts(&chat.fetch(ALICE, BOARD)).contains(&"secret 2".to_owned()));
+}
+
+#[test]
+fn changes_of_a_deleted_message_are_hidden() {
+    // More subjects than apply looks up take another path.
+    for count in [1, 20] {
+        let mut chat = Chat::new();
+        chat.add_bob(OPS);
+        let first = chat.post(OPS, &vec![Body::text("secret"); count]).number;
+        let each = |change: fn(MessageId) -> Body| -> Vec<Body> {
+            (first..).take(count).map(|number| change(message(ALICE, number))).collect()
+        };
+        chat.post(OPS, &each(|id| Body::reaction("secret 2", id)));
+        chat.post(OPS, &each(Body::deletion));
+        let mut bob = Online::new(&mut chat, BOB);
+        chat.post(OPS, &each(|id| Body::edit("secret 3", id)));
+        bob.run(&mut chat);
+        chat.post(OPS, &each(|id| Body::reaction("secret 4", id)));
+        chat.post(OPS, &[Body::text("the end")]);
+        bob.run(&mut chat);
+        assert_eq!(texts(&bob.pushed), ["the end"]);
+        assert_bob_reads(&mut chat, OPS, &["the end"]);
+    }
+}
+
+#[test]
+fn a_change_that_a_member_may_see_costs_their_session_no_read() {
+    let mut chat = Chat::new();
+    chat.add_bob(BOARD);
+    let id = chat.post(BOARD, &[Body::text("helo")]);
+    let mut bob = Online::new(&mut chat, BOB);
+    let before = bob.pages_read;
+    chat.post(BOARD, &[Body::edit("hello", id), Body::reaction("👍", id)]);
+    bob.run(&mut chat);
+    assert_eq!(texts(&bob.pushed), ["helo", "hello", "👍"]);
+    assert_eq!(bob.pages_read, before);
+}
+
+#[test]
+fn changes_without_an_effect_are_refused() {
+    let mut chat = Chat::new();
+    let elsewhere = chat.post(BOARD, &[Body::text("in another room")]);
+    let here = chat.post(OPS, &[Body::text("helo")]);
+    let edit = chat.post(OPS, &[Body::edit("hello", here)]);
+    let deleted = chat.post(OPS, &[Body::text("oops")]);
+    let deletion = chat.post(OPS, &[Body::deletion(deleted)]);
+    let refused = chat.post(OPS, &[Body::text("")]);
+    let foreign = MessageId { origin: ClusterId([8; 16]), ..here };
+    let mut alice = Online::new(&mut chat, ALICE);
+    let mut send = |to, bodies: &[Body]| alice.send(&mut chat, (ALICE, to), bodies);
+    let ops = Target::Conversation(OPS);
+    let missing = Err(Refusal::NoSuchMessage);
+    let changes = |id| [Body::edit("x", id), Body::reaction("x", id), Body::deletion(id)];
+    for id in [elsewhere, refused, foreign, deletion] {
+        assert_eq!(send(ops, &changes(id)), [missing; 3], "{id}");
+    }
+    assert_eq!(send(Target::User(user(BOB)), &changes(here)), [missing; 3]);
+    assert_eq!(send(ops, &changes(deleted)), [missing, missing, Ok(())]);
+    assert_eq!(send(ops, &changes(edit)), [missing, Ok(()), Ok(())]);
+    assert_eq!(send(ops, &changes(here)), [Ok(()); 3]);
+}
+
+#[test]
+fn a_change_waits_for_its_message_and_for_a_majority() {
+    let mut chat = Chat::new();
+    let mut alice = Online::new(&mut chat, ALICE);
+    alice.failing_checks = 2;
+    let bodies = [
+        Body::text("helo"),
+        Body::text(""),
+        Body::edit("hello", message(ALICE, 1)),
+        Body::edit("of a refused message", message(ALICE, 2)),
+        Body::text("bye"),
+    ];
+    let outcomes = alice.send(&mut chat, (ALICE, Target::Conversation(OPS)), &bodies);
+    let size = Err(Refusal::BodySize);
+    let missing = Err(Refusal::NoSuchMessage);
+    assert_eq!(outcomes, [Ok(()), size, Ok(()), missing, Ok(())]);
+    assert_eq!(texts(&chat.fetch(ALICE, OPS)), ["helo", "hello", "bye"]);
+}
+
+#[test]
+fn moderators_delete_the_notes_with_free_text_even_in_an_archived_room() {
+    let mut chat = Chat::new();
+    chat.add_bob(OPS);
+    let settings = [
+        RoomSetting::Topic("secret".to_owned()),
+        RoomSetting::Topic("secret 3".to_owned()),
+        RoomSetting::Archived(true),
+    ];
+    chat.post(OPS, &[Body::text("secret 2")]);
+    for (setting, version) in settings.into_iter().zip(0..) {
+        chat.change(OPS, RoomAction::Set { setting, version });
+    }
+    let with = |chat: &Chat, text: &str| {
+        let runs = chat.fetch(BOB, OPS);
+        runs.iter().find(|run| run.bodies[0].data == text).map(|run| run.id(0))
+    };
+    let deletions =
+        ["topic secret", "secret 2", "created"].map(|it| Body::deletion(with(&chat, it).unwrap()));
+    let ops = Target::Conversation(OPS);
+    let outcomes = Online::new(&mut chat, BOB).send(&mut chat, (BOB, ops), &deletions[..2]);
+    assert_eq!(outcomes, [Err(Refusal::NotAllowed), Err(Refusal::NotAuthor)]);
+    let outcomes = Online::new(&mut chat, ALICE).send(&mut chat, (ALICE, ops), &deletions);
+    assert_eq!(outcomes, [Ok(()), Ok(()), Err(Refusal::NoSuchMessage)]);
+    assert_eq!((with(&chat, "topic secret"), with(&chat, "secret 2")), (None, None));
+    let topic =
+        |chat: &Chat| chat.server.state.read(|r| r.state.room(OPS).unwrap().row.topic.clone());
+    assert_eq!(topic(&chat), "secret 3");
+    let present = Body::deletion(with(&chat, "topic secret 3").unwrap());
+    chat.post(OPS, &[present]);
+    assert_eq!((topic(&chat), with(&chat, "topic secret 3")), (String::new(), None));
+}
+
+#[test]
+fn a_page_brings_the_later_changes_of_the_messages_that_its_reader_sees() {
+    let mut chat = Chat::new();
+    let hidden = chat.post(BOARD, &[Body::text("hidden")]);
+    chat.add_bob(BOARD);
+    let [kept, deleted] = ["kept", "deleted"].map(|text| chat.post(BOARD, &[Body::text(text)]));
+    let to = chat.last_seq(BOARD);
+    let later = chat.post(BOARD, &[Body::text("later")]);
+    for (id, name) in [(hidden, "hidden"), (kept, "kept"), (deleted, "deleted"), (later, "later")] {
+        let edit = |version| Body::edit(format!("{name} {version}"), id);
+        chat.post(BOARD, &[edit(2), edit(3), Body::reaction(format!("{name}!"), id)]);
+    }
+    chat.post(OPS, &[Body::edit("elsewhere", kept), Body::reaction("elsewhere", kept)]);
+    let undone = [Body::edit("undone", kept), Body::reaction("undone", kept)];
+    let [edit, reaction] = undone.map(|body| chat.post(BOARD, &[body]));
+    chat.post(BOARD, &[deleted, edit, reaction].map(Body::deletion));
+    let (runs, end) = chat.page(BOB, BOARD, to);
+    assert_eq!(texts(&runs), ["kept", "kept 3", "kept!"]);
+    assert_eq!(end, to);
+    let all = ["hidden", "kept", "hidden 3", "hidden!", "kept 3", "kept!"];
+    assert_eq!(texts(&chat.page(ALICE, BOARD, to).0), all);
+}
+
+#[test]
+fn a_page_ends_early_to_make_room_for_its_edits() {
+    let mut chat = Chat::new();
+    let ids: Vec<_> = (0..100).map(|_| chat.post(OPS, &[Body::text("short")])).collect();
+    let to = chat.last_seq(OPS);
+    for id in &ids {
+        chat.post(OPS, &[Body::edit("x".repeat(rustchat_chat::limits::BODY_BYTES), *id)]);
+    }
+    let (runs, end) = chat.page(ALICE, OPS, to);
+    let (page, changes): (Vec<_>, Vec<_>) = runs.into_iter().partition(|run| run.first_seq <= end);
+    assert_eq!((texts(&page).len(), page.last().unwrap().last_seq()), (8, end));
+    let edited = changes.iter().map(|run| run.bodies[0].refers_to.unwrap());
+    assert_eq!(edited.collect::<Vec<_>>(), ids[..8]);
+}

@@ -1,0 +1,35 @@
+//! Warns a client of messages that are committed, but that nobody can read.
+
+use super::Session;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::UserStatus;
+use rustchat_wire::message::{Ack, WARNING};
+use std::collections::BTreeSet;
+
+impl Session {
+    /// The messages are stored all the same, since the account may be enabled again.
+    pub(super) fn warn_of_disabled_recipients(&mut self, ack: &Ack) {
+        if !self.knows_warnings {
+            return;
+        }
+        let committed = ack.outcomes.iter().filter_map(|run| match run.outcome {
+            Outcome::Committed { conversation, .. } => Some(conversation),
+            _ => None,
+        });
+        let disabled: BTreeSet<String> = self.setup.state.read(|r| {
+            let direct = committed.filter_map(|id| r.state.conversation(id));
+            let members = direct.flat_map(|direct| &direct.row.members);
+            let users = members.filter_map(|id| r.state.user(*id));
+            let disabled = users.filter(|user| user.account.status == UserStatus::Disabled);
+            disabled.map(|user| user.name.to_string()).collect()
+        });
+        for name in disabled {
+            let text = format!(
+                "{name} is disabled, and cannot read your message unless an administrator enables \
+                 the account"
+            );
+            self.refuse(WARNING, Refusal::Disabled, text);
+        }
+    }
+}

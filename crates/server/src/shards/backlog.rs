@@ -1,0 +1,114 @@
+//! Counts the copies of a backlog: the messages that a holder lacks because it is down or behind.
+//! Sans-IO.
+//!
+//! A copy is the history of another holder, or the log of a voter that begins early enough for the
+//! holder. The log of a learner is none, because only a leader can send its log.
+
+use super::survey::{Member, Survey};
+use rustchat_chat::shards::{Holder, ShardMap, Slots};
+use rustchat_raft::node_id_of;
+
+/// The copies that go when a server is stopped or removed, or a snapshot replaces its log.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Departure {
+    pub node_id: u32,
+    /// The slots whose history goes.
+    pub held: Slots,
+    /// Its log has the entries after this index.
+    pub purged: u64,
+    /// The end of its log; `None` if it does not answer.
+    pub applied: Option<u64>,
+}
+
+/// A backlog that would be left with too few copies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Shortfall {
+    /// Copies that stay on running servers.
+    pub copies: usize,
+    pub needed: usize,
+    /// Node ID of the holder that is down or behind.
+    pub holder: u32,
+}
+
+impl Departure {
+    /// The departure of a whole server. `None` if it is not a member.
+    pub(super) fn of(survey: &Survey, map: &ShardMap, node_id: u32) -> Option<Self> {
+        let (raft_id, member) =
+            survey.members.iter().rfind(|(id, _)| node_id_of(**id) == node_id)?;
+        let applied = member.answer.map(|answer| answer.applied);
+        let held =
+            if applied.is_some() && member.is_behind { Slots::NONE } else { map.held_by(*raft_id) };
+        Some(Self { node_id, held, purged: member.last.purged, applied })
+    }
+
+    /// The worst shortfall that the departure causes in these slots. Copies on the `stopped`
+    /// servers, given by node ID, do not count.
+    pub(super) fn shortfall(
+        self,
+        survey: &Survey,
+        map: &ShardMap,
+        slots: Slots,
+        stopped: &[u32],
+    ) -> Option<Shortfall> {
+        let others =
+            || survey.holders(map).filter(|(one, _)| node_id_of(one.raft_id) != self.node_id);
+        let stays = |(server, member): &(&Holder, &Member)| {
+            let is_stopped = stopped.contains(&node_id_of(server.raft_id));
+            member.serves() && server.leaving_until_ms == 0 && !is_stopped
+        };
+        let staying: Vec<_> = others().filter(stays).collect();
+        let voters = staying.iter().filter(|(_, member)| member.is_voter).count();
+        let mut shortfalls = Vec::new();
+        for (absent, member) in others().filter(|(_, member)| !member.serves()) {
+            let position = member.applied.unwrap_or_else(|| longest_log(survey, absent.raft_id));
+            // If nothing is known of either server, a guess must not block the removal of a dead one.
+            let is_guess = self.applied.is_none() && member.applied.is_none();
+            let needed = if is_guess { 1 } else { map.needed_copies().min(voters).max(1) };
+            for slot in (absent.held & slots).iter() {
+                let is_holder = self.held.contains(slot);
+                // Even a part of the backlog counts: other servers may need it to catch up.
+                let from = if is_holder { position } else { position.max(self.purged) };
+                let has_copy = |(server, member): &&(&Holder, &Member)| {
+                    server.held.contains(slot) || member.is_voter && member.last.purged <= from
+                };
+                let copies = staying.iter().filter(has_copy).count();
+                if copies < needed && self.applied.is_none_or(|end| end > from) {
+                    shortfalls.push(Shortfall {
+                        copies,
+                        needed,
+                        holder: node_id_of(absent.raft_id),
+                    });
+                }
+            }
+        }
+        shortfalls.into_iter().min()
+    }
+}
+
+/// Where the longest log begins. A holder that no running server has heard from may need all of it.
+fn longest_log(survey: &Survey, holder: u64) -> u64 {
+    let others = survey.members.iter().filter(|(raft_id, _)| **raft_id != holder);
+    others.map(|(_, member)| member.last.purged).min().unwrap_or(0)
+}
+
+/// The slots whose holders are all down or behind, and out of reach of every running server's log.
+/// No log helps their new messages either, so other servers must store them.
+pub(super) fn stranded(survey: &Survey, map: &ShardMap) -> Slots {
+    let serving = survey.members.values().filter(|member| member.serves() && member.is_voter);
+    let Some(log_start) = serving.map(|member| member.last.purged).min() else {
+        return Slots::NONE;
+    };
+    let mut stranded = Slots::NONE;
+    let mut safe = Slots::NONE;
+    for (server, member) in survey.holders(map) {
+        // Without its position, the servers that stand in for it continue to.
+        let is_replaced = server.is_away && server.wanted.is_empty();
+        let is_out_of_reach = member.applied.map_or(is_replaced, |applied| applied < log_start);
+        if is_out_of_reach && !member.serves() {
+            stranded |= server.held;
+        } else {
+            safe |= server.held;
+        }
+    }
+    stranded - safe
+}

@@ -1,0 +1,241 @@
+//! Copies the slots that this server shall hold, and drops those that were released. One task does
+//! both in turn, so a slot that is wanted again while it is dropped is copied afterwards. Only the
+//! map records progress: both steps can be repeated.
+
+use super::{POLL_INTERVAL, submit};
+use crate::context::ServerContext;
+use crate::history;
+use bytes::Bytes;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::message::Run;
+use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
+use rustchat_store::disk::DiskRoom;
+use rustchat_store::shards::{Adoption, Shed, shed};
+use rustchat_store::{Recheck, StoreError};
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, sleep_until};
+
+/// Small, so that a page delays neither the disk nor the connection noticeably.
+const PAGE_BYTES: usize = 256 << 10;
+/// Fixed cost of a step for the rate limit, in addition to its messages, in bytes.
+const STEP_COST: u64 = 512;
+/// Dropping is this many times faster than copying, since it only reads the messages.
+const DROP_SPEEDUP: u64 = 8;
+/// Copied slots are reported this often: each report costs a sync and a log entry.
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// When to try again if the disk was too full or too slow to free the space of dropped messages.
+const RECLAIM_RETRY: Duration = Duration::from_secs(60);
+/// When to try again after a temporary failure of the store.
+const FAILURE_PAUSE: Duration = Duration::from_secs(5);
+
+/// Messages of a conversation in one slot: the first and the last seq.
+type Range = (ConversationId, (u64, u64));
+
+/// Runs until the store fails.
+pub(super) async fn run(ctx: &ServerContext) -> StoreError {
+    let mut mover = Mover {
+        ctx,
+        map: ShardMap::default(),
+        dropped: Slots::NONE,
+        recheck: Recheck::default(),
+        reclaim_at: None,
+        due_at: Instant::now(),
+    };
+    // The last process may have dropped messages without freeing their space.
+    mover.reclaim_at = (!mover.has_room()).then(Instant::now);
+    loop {
+        sleep(POLL_INTERVAL).await;
+        match mover.round().await {
+            Ok(()) => {}
+            Err(error) if error.is_temporary() => {
+                tracing::warn!(%error, "moving the history is paused");
+                sleep(FAILURE_PAUSE).await;
+            }
+            Err(error) => return error,
+        }
+    }
+}
+
+struct Mover<'a> {
+    ctx: &'a ServerContext,
+    /// The map at the start of the round.
+    map: ShardMap,
+    /// Slots of which the store has nothing to drop under the current plan.
+    dropped: Slots,
+    recheck: Recheck,
+    reclaim_at: Option<Instant>,
+    /// When the rate allows the next step.
+    due_at: Instant,
+}
+
+impl Mover<'_> {
+    async fn round(&mut self) -> Result<(), StoreError> {
+        let ctx = self.ctx;
+        let map = self.ctx.shards.map();
+        if map.version != self.map.version {
+            self.dropped = Slots::NONE;
+        }
+        self.map = map;
+        let Some(&own) = self.map.server(ctx.store.identity().raft_id) else { return Ok(()) };
+        self.copy(own.raft_id, own.wanted - own.held).await?;
+        let kept = own.wanted | own.held;
+        let began = std::time::Instant::now();
+        if (kept | self.dropped) == Slots::ALL && self.recheck.is_due(&*ctx.store) {
+            self.dropped = Slots::NONE;
+            self.drop_others(kept).await?;
+            self.recheck.done(began);
+        } else {
+            self.drop_others(kept).await?;
+        }
+        // Freeing space rewrites the whole history, so it waits for the last surplus copy.
+        let is_last = (own.held - own.wanted).is_empty() || !self.has_room();
+        if is_last && self.reclaim_at.is_some_and(|at| at <= Instant::now()) {
+            let is_done = ctx.store.reclaim().await?;
+            self.reclaim_at = (!is_done).then(|| Instant::now() + RECLAIM_RETRY);
+        }
+        Ok(())
+    }
+
+    /// The messages in these slots, once the store has caught up with the state. `None` if there is
+    /// nothing to do now.
+    async fn ranges_in(&self, slots: Slots) -> Option<BTreeMap<Slot, Vec<Range>>> {
+        if slots.is_empty() {
+            return None;
+        }
+        let (histories, applied): (Vec<_>, u64) =
+            self.ctx.setup.state.read(|r| (r.state.histories().collect(), r.applied));
+        let mut all: BTreeMap<Slot, Vec<Range>> = slots.iter().map(|s| (s, Vec::new())).collect();
+        for (id, last, space) in histories {
+            for seqs in ranges((space.removed_upto + 1, last)) {
+                all.entry(slot_of(id, seqs.0)).and_modify(|ranges| ranges.push((id, seqs)));
+            }
+        }
+        self.ctx.node.wait_applied(applied, REPORT_INTERVAL).await.then_some(all)
+    }
+
+    /// Copies the messages so far; apply stores the later ones. Slots with few copies come first.
+    async fn copy(&mut self, raft_id: u64, slots: Slots) -> Result<(), StoreError> {
+        let Some(all) = self.ranges_in(slots).await else { return Ok(()) };
+        let mut all = Vec::from_iter(all);
+        all.sort_by_key(|(slot, _)| self.map.holders(*slot).filter(|one| !one.is_away).count());
+        let mut copied = Slots::NONE;
+        let mut reported_at = Instant::now();
+        for (slot, ranges) in all {
+            copied.set(slot, self.copy_slot(ranges).await?);
+            if reported_at.elapsed() >= REPORT_INTERVAL {
+                self.report(raft_id, std::mem::take(&mut copied)).await?;
+                reported_at = Instant::now();
+            }
+        }
+        self.report(raft_id, copied).await
+    }
+
+    /// Returns whether all was copied. If not, the next round tries again.
+    async fn copy_slot(&mut self, ranges: Vec<Range>) -> Result<bool, StoreError> {
+        let ctx = self.ctx;
+        for (id, (mut from, to)) in ranges {
+            while from <= to {
+                if self.is_outdated() || !self.has_room() {
+                    return Ok(false);
+                }
+                let adoption = Adoption::begin(&*ctx.store).await;
+                let end_of = |page: &[(u64, Bytes)]| self.end_of(page, (id, (from, to)));
+                let is_whole = |page: &[(u64, Bytes)]| end_of(page).is_some();
+                let page = history::copy_page(ctx, id, (from, to), PAGE_BYTES, &is_whole).await;
+                let Ok(page) = page else { return Ok(false) };
+                let Some(last) = end_of(&page) else { return Ok(false) };
+                let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
+                let removed_upto = ctx.setup.state.read(|r| r.state.removed_upto(id));
+                if adoption.write(id, page, removed_upto).await? {
+                    ctx.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
+                    from = last + 1;
+                }
+                self.pace(bytes + STEP_COST).await;
+            }
+        }
+        Ok(true)
+    }
+
+    /// The last seq that a page covers. `None` if it lacks messages that exist: a damaged copy must
+    /// not replace a good one.
+    fn end_of(&self, page: &[(u64, Bytes)], (id, (from, to)): Range) -> Option<u64> {
+        let removed = self.ctx.setup.state.read(|r| r.state.removed_upto(id));
+        let is_incomplete = self.map.incomplete.contains(slot_of(id, from));
+        let may_lack = |seq: u64| seq <= removed || is_incomplete;
+        let mut last = from - 1;
+        for (first, value) in page {
+            if *first > last + 1 && !may_lack(first - 1) {
+                return None;
+            }
+            last = stored::decode_runs(value.clone()).ok()?.0.last().map(Run::last_seq)?;
+        }
+        if last >= from { Some(last) } else { may_lack(to).then_some(to) }
+    }
+
+    /// Makes copies durable, and waits until the map has them or there is a new plan.
+    async fn report(&self, raft_id: u64, slots: Slots) -> Result<(), StoreError> {
+        if slots.is_empty() {
+            return Ok(());
+        }
+        self.ctx.store.persist().await?;
+        while !self.is_outdated() && !(slots - self.ctx.shards.map().held_by(raft_id)).is_empty() {
+            submit(self.ctx, ShardCommand::Hold { version: self.map.version, raft_id, slots });
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Drops the messages that lie in none of these slots.
+    async fn drop_others(&mut self, kept: Slots) -> Result<(), StoreError> {
+        let Some(all) = self.ranges_in(!kept - self.dropped).await else { return Ok(()) };
+        let store = &*self.ctx.store;
+        // Sync first, or after a crash the state could still list the dropped slots as held.
+        store.persist().await?;
+        for (slot, ranges) in all {
+            for (id, (mut from, to)) in ranges {
+                while from <= to {
+                    if self.is_outdated() {
+                        return Ok(());
+                    }
+                    let step = shed(store, id, (from, to), kept).await?;
+                    let Shed::Step { next, bytes } = step else { return Ok(()) };
+                    if bytes > 0 {
+                        self.reclaim_at.get_or_insert_with(Instant::now);
+                    }
+                    from = next;
+                    self.pace((bytes + STEP_COST) / DROP_SPEEDUP).await;
+                }
+            }
+            self.dropped.set(slot, true);
+        }
+        let plan = self.map.version;
+        let kept = kept.len();
+        tracing::debug!(event = "shards.dropped", plan, kept, "no other slots are stored");
+        Ok(())
+    }
+
+    fn is_outdated(&self) -> bool {
+        self.ctx.setup.state.read(|r| r.state.shards().version) != self.map.version
+    }
+
+    /// Copies must not take the space that new messages need.
+    fn has_room(&self) -> bool {
+        self.ctx.store.disk().is_none_or(|(_, room)| room == DiskRoom::Enough)
+    }
+
+    /// Waits for as long as these bytes take at the rate, or until the rate is changed.
+    async fn pace(&mut self, bytes: u64) {
+        let rate = self.ctx.shards.settings().move_rate;
+        let time = Duration::from_secs_f64(bytes as f64 / rate.max(1) as f64);
+        self.due_at = (self.due_at + time).max(Instant::now());
+        while Instant::now() < self.due_at {
+            sleep_until(self.due_at.min(Instant::now() + POLL_INTERVAL)).await;
+            if self.ctx.shards.settings().move_rate != rate {
+                self.due_at = Instant::now();
+            }
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! Answers clients while an unavailable database or a poison entry leaves the server without a
+//! node. It reports the server's status and the last known leader, and sends all other clients to
+//! another server.
+
+use super::listener::ClientListener;
+use super::login_limits::PendingLogins;
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_net::connection::{ConnError, frames};
+use rustchat_report::reason::Reason;
+use rustchat_wire as wire;
+use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::code::Role;
+use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Status, Where};
+use std::sync::Arc;
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// Clients go to another server at once, and retry this one after this time, in milliseconds.
+const RETRY_AFTER_MS: u32 = 300;
+
+/// The running responder. Its tasks end with [`Responder::close`], or when it is dropped.
+pub(super) struct Responder {
+    status: Arc<watch::Sender<Status>>,
+    stop: CancellationToken,
+    tasks: TaskTracker,
+}
+
+impl Responder {
+    /// Answers clients that connect through `listener`. `last` is the server's last status.
+    #[must_use]
+    pub(super) fn open(listener: ClientListener, last: Status) -> Self {
+        let status = Arc::new(watch::Sender::new(without_node(last)));
+        let stop = CancellationToken::new();
+        let tasks = TaskTracker::new();
+        let serve = serve(listener, Arc::clone(&status), stop.clone(), tasks.clone());
+        tasks.spawn({
+            let stop = stop.clone();
+            async move {
+                stop.run_until_cancelled(serve).await;
+            }
+        });
+        Self { status, stop, tasks }
+    }
+
+    /// The server's status while it waits.
+    #[must_use]
+    pub(super) fn status(&self) -> watch::Receiver<Status> {
+        self.status.subscribe()
+    }
+
+    /// Whether the node has stopped at a log entry that it cannot apply.
+    pub(super) fn is_poisoned(&self) -> bool {
+        is_poisoned(&self.status.borrow())
+    }
+
+    /// Sets why the database is still unavailable.
+    pub(super) fn set_why(&self, why: &str) {
+        self.status.send_modify(|status| why.clone_into(&mut status.why));
+    }
+
+    /// Sets the last known leader.
+    pub(super) fn set_leader(&self, leader: Option<u32>) {
+        self.status.send_modify(|status| status.leader = leader);
+    }
+
+    /// Stops answering.
+    pub(super) async fn close(self) {
+        self.stop.cancel();
+        self.tasks.close();
+        self.tasks.wait().await;
+    }
+}
+
+impl Drop for Responder {
+    fn drop(&mut self) {
+        self.stop.cancel();
+    }
+}
+
+fn is_poisoned(status: &Status) -> bool {
+    status.reasons.iter().any(|code| code == Reason::PoisonEntry.code())
+}
+
+/// The status of a server without a node, derived from its last one.
+fn without_node(last: Status) -> Status {
+    let reason = if is_poisoned(&last) { Reason::PoisonEntry } else { Reason::StorageUnavailable };
+    Status {
+        role: Role::Down.into(),
+        leader: last.leader.filter(|leader| *leader != last.seat),
+        sessions: 0,
+        live: 0,
+        links: Vec::new(),
+        peers: Vec::new(),
+        heartbeat_age_ms: None,
+        quorum_ack_age_ms: None,
+        ready: Some(false),
+        reasons: vec![reason.code().to_owned()],
+        ..last
+    }
+}
+
+async fn serve(
+    listener: ClientListener,
+    known: Arc<watch::Sender<Status>>,
+    stop: CancellationToken,
+    tasks: TaskTracker,
+) {
+    let pending_logins = PendingLogins::default();
+    loop {
+        let (stream, peer) = listener.accept().await;
+        // Clients over the limit get no answer, and find another server.
+        let Some(permit) = pending_logins.acquire(peer.ip()) else { continue };
+        let known = known.subscribe();
+        let stop = stop.clone();
+        let listener = listener.clone();
+        tasks.spawn(async move {
+            let told = permit.run(receive(listener, stream, known));
+            match stop.run_until_cancelled(told).await {
+                Some(Ok(Err(error))) => {
+                    tracing::debug!(%peer, %error, "a client's connection ended");
+                }
+                Some(Err(out)) => tracing::debug!(%peer, ?out, "disconnected client before login"),
+                Some(Ok(Ok(()))) | None => {}
+            }
+        });
+    }
+}
+
+async fn receive(
+    listener: ClientListener,
+    stream: TcpStream,
+    known: watch::Receiver<Status>,
+) -> Result<(), ConnError> {
+    let stream = listener.handshake(stream).await?;
+    let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+    while let Some(frame) = reader.next().await? {
+        let answer = answer(&decode_client(frame)?, &known.borrow());
+        writer.push(&encode_server(&answer));
+        if matches!(answer, ServerMsg::GoAway { .. } | ServerMsg::Refused { .. }) {
+            writer.finish().await?;
+            // Closing while the client still sends would reset the connection and lose the answer.
+            while reader.next().await?.is_some() {}
+            return Ok(());
+        }
+        writer.flush_all().await?;
+    }
+    Ok(())
+}
+
+fn answer(message: &ClientMsg, status: &Status) -> ServerMsg {
+    match message {
+        ClientMsg::Ping(token) => ServerMsg::Pong(*token),
+        ClientMsg::Hello(hello) => on_hello(hello, status),
+        _ => unavailable(status),
+    }
+}
+
+fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
+    let refused = |refusal, text| ServerMsg::Refused { request: 0, refusal, text };
+    if hello.min > wire::VERSION || hello.max < wire::VERSION {
+        let text = format!("this server speaks version {} of the protocol", wire::VERSION);
+        return refused(Refusal::Version, text);
+    }
+    let named = status.cluster != ClusterId::default();
+    let other = hello.cluster.is_some_and(|wanted| wanted != status.cluster);
+    if named && other && hello.purpose != Purpose::Visit {
+        let text = format!("this is the cluster {} ({})", status.cluster_name, status.cluster);
+        return refused(Refusal::WrongCluster, text);
+    }
+    match hello.purpose {
+        Purpose::Status => ServerMsg::Status(Box::new(status.clone())),
+        Purpose::Where => leader_hint(status).unwrap_or_else(|| unavailable(status)),
+        Purpose::Link => {
+            let text = "this server has no links to other clusters";
+            refused(Refusal::Protocol, text.to_owned())
+        }
+        Purpose::Chat | Purpose::Visit | Purpose::Admin => unavailable(status),
+    }
+}
+
+/// The last known leader. It still leads, or knows who does.
+fn leader_hint(status: &Status) -> Option<ServerMsg> {
+    let leader = status.servers.iter().find(|server| Some(server.seat) == status.leader)?;
+    Some(ServerMsg::Where(Where {
+        cluster: status.cluster,
+        cluster_name: status.cluster_name.clone(),
+        leader: Some(leader.clone()),
+        servers: status.servers.clone(),
+        term: status.term,
+        generation: status.generation,
+    }))
+}
+
+fn unavailable(status: &Status) -> ServerMsg {
+    let text = format!("this server cannot serve clients now: {}", status.why);
+    ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_wire::message::ServerAddress;
+
+    fn hello(purpose: Purpose) -> Hello {
+        let min = wire::VERSION;
+        let max = wire::VERSION;
+        let features = 0;
+        Hello {
+            min,
+            max,
+            features,
+            purpose,
+            device: None,
+            placed: false,
+            cluster: None,
+            events_after: None,
+        }
+    }
+
+    fn status(leader: Option<u32>) -> Status {
+        let servers =
+            (1..=3).map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() });
+        without_node(Status {
+            seat: 1,
+            leader,
+            servers: servers.collect(),
+            cluster: ClusterId([7; 16]),
+            term: 4,
+            why: "it is away".into(),
+            ..Status::default()
+        })
+    }
+
+    #[test]
+    fn status_requests_are_answered_and_chat_clients_are_turned_away() {
+        let status = status(Some(2));
+        let ask = |purpose| on_hello(&hello(purpose), &status);
+        let ServerMsg::Status(said) = ask(Purpose::Status) else { panic!("no status") };
+        assert_eq!((said.role.as_str(), said.ready), ("down", Some(false)));
+        assert_eq!(said.reasons, [Reason::StorageUnavailable.code()]);
+        let ServerMsg::Where(said) = ask(Purpose::Where) else { panic!("not where") };
+        assert_eq!(said.leader.map(|leader| leader.seat), Some(2));
+        let away =
+            |m: &ServerMsg| matches!(m, ServerMsg::GoAway { text, .. } if text.contains("away"));
+        assert!(away(&ask(Purpose::Chat)));
+        let guest = Hello { cluster: Some(ClusterId([9; 16])), ..hello(Purpose::Visit) };
+        assert!(away(&on_hello(&guest, &status)));
+        assert!(away(&answer(&ClientMsg::Mark(Vec::new()), &status)));
+        assert!(matches!(ask(Purpose::Link), ServerMsg::Refused { .. }));
+    }
+
+    #[test]
+    fn a_former_leader_does_not_claim_to_lead() {
+        let status = status(Some(1));
+        assert_eq!(status.leader, None);
+        assert!(matches!(on_hello(&hello(Purpose::Where), &status), ServerMsg::GoAway { .. }));
+    }
+
+    #[test]
+    fn other_clusters_and_versions_are_told_so() {
+        let wrong = |hello: &Hello| match on_hello(hello, &status(None)) {
+            ServerMsg::Refused { refusal, .. } => refusal,
+            other => panic!("{other:?}"),
+        };
+        let other = Some(ClusterId([9; 16]));
+        let elsewhere = Hello { cluster: other, ..hello(Purpose::Chat) };
+        assert_eq!(wrong(&elsewhere), Refusal::WrongCluster);
+        let newer =
+            Hello { min: wire::VERSION + 1, max: wire::VERSION + 1, ..hello(Purpose::Chat) };
+        assert_eq!(wrong(&newer), Refusal::Version);
+    }
+}

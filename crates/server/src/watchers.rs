@@ -1,0 +1,171 @@
+//! Background tasks of a server: they submit markers, answer discovery requests, record disk
+//! trouble, and notify sessions of drains and of a new leader.
+
+use super::backup::succession::is_copy;
+use super::context::{ServerContext, cluster_state, lock};
+use super::status;
+use rustchat_chat::command::Command;
+use rustchat_chat::limits;
+use rustchat_net::discovery::answer::{self, Announcement};
+use rustchat_raft::types::EventKind;
+use rustchat_report::reason::Reason;
+use rustchat_wire::log;
+use rustchat_wire::message::ClusterState;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::time::{sleep, sleep_until};
+
+/// How often the data disk is checked.
+const DISK_POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Disk trouble is over when it was not seen for this long.
+const DISK_RECOVERED_AFTER: Duration = Duration::from_secs(30);
+/// The reasons that concern the disk.
+const DISK_REASONS: [Reason; 3] = [Reason::DiskFull, Reason::DiskLow, Reason::SlowDisk];
+
+/// Submits markers when they are due. It pauses after each time, so that later ones go together.
+pub(super) async fn marks(ctx: Arc<ServerContext>) {
+    let (marks, wake) = &ctx.marks;
+    let watch = async {
+        loop {
+            let due = lock(marks).due(Instant::now(), &ctx.setup.state);
+            let submitted = !due.is_empty();
+            for advances in due {
+                let messages = advances.len();
+                let item = log::encode_command(&Command::Marks(advances));
+                if let Err(error) = ctx.node.submit(item, messages) {
+                    tracing::debug!(%error, "read markers will be submitted again");
+                }
+            }
+            let next = lock(marks).next(Instant::now());
+            match next {
+                _ if submitted => sleep(limits::MARKS_INTERVAL).await,
+                None => wake.notified().await,
+                Some(next) => {
+                    tokio::select! {
+                        () = wake.notified() => {}
+                        () = sleep_until(next.into()) => {}
+                    }
+                }
+            }
+        }
+    };
+    ctx.stop.run_until_cancelled(watch).await;
+}
+
+/// Answers UDP discovery requests while this server leads.
+pub(super) async fn discovery(ctx: Arc<ServerContext>, port: u16) {
+    let told = || {
+        let leads = ctx.node.status().borrow().leads_with_quorum;
+        let identity = ctx.setup.state.identity().filter(|_| leads);
+        // A restored copy must not attract clients of the original cluster.
+        let (cluster, generation) = identity.filter(|(cluster, _)| !is_copy(*cluster))?;
+        let leader = ctx.address(ctx.setup.node_id)?;
+        let cluster_name = ctx.setup.cluster_name.clone();
+        let members = ctx.servers();
+        let keys = ctx.keys.as_ref().map(|identity| identity.keys());
+        Some(Announcement { cluster_name, cluster, generation, leader, members, keys })
+    };
+    answer::run(port, told, ctx.stop.clone()).await;
+}
+
+/// Records in the event history when disk trouble begins and when it is over.
+pub(super) async fn disk(ctx: Arc<ServerContext>) {
+    let watch = async {
+        let mut troubles = DiskProblems::default();
+        loop {
+            sleep(DISK_POLL_INTERVAL).await;
+            let codes = status::current(&ctx).reasons;
+            let now =
+                DISK_REASONS.into_iter().filter(|r| codes.iter().any(|code| code == r.code()));
+            for (reason, begins) in troubles.on_check(now.collect(), Instant::now()) {
+                let code = reason.code();
+                let advice = reason.advice();
+                let text =
+                    if begins { format!("{code}: {advice}") } else { format!("{code} is over") };
+                ctx.node.note(EventKind::Disk, !begins, text);
+            }
+        }
+    };
+    ctx.stop.run_until_cancelled(watch).await;
+}
+
+/// Current disk trouble, and when each kind was last seen.
+#[derive(Default)]
+struct DiskProblems(BTreeMap<Reason, Instant>);
+
+impl DiskProblems {
+    /// Returns what has begun (`true`) and what is over (`false`). Trouble is over only after
+    /// [`DISK_RECOVERED_AFTER`], since a disk is slow now and then.
+    fn on_check(&mut self, seen: Vec<Reason>, now: Instant) -> Vec<(Reason, bool)> {
+        let begun = |reason: &Reason| self.0.insert(*reason, now).is_none();
+        let mut changes: Vec<_> = seen.into_iter().filter(begun).map(|r| (r, true)).collect();
+        self.0.retain(|reason, last| {
+            let stays = now.duration_since(*last) < DISK_RECOVERED_AFTER;
+            if !stays {
+                changes.push((*reason, false));
+            }
+            stays
+        });
+        changes
+    }
+}
+
+/// Tells the sessions when the server is drained, or accepts clients again.
+pub(super) async fn drained(ctx: Arc<ServerContext>, now: watch::Sender<bool>) {
+    let mut status = ctx.node.status();
+    loop {
+        let draining = status.borrow_and_update().draining;
+        now.send_if_modified(|known| std::mem::replace(known, draining) != draining);
+        tokio::select! {
+            () = ctx.stop.cancelled() => return,
+            changed = status.changed() => if changed.is_err() { return },
+        }
+    }
+}
+
+/// Tells the sessions when the leader changes, and logs the cluster's ID once it is founded.
+pub(super) async fn cluster(ctx: Arc<ServerContext>, now: watch::Sender<ClusterState>) {
+    let mut status = ctx.node.status();
+    let mut known = ctx.setup.state.identity().is_some() || ctx.node.knows_cluster_id();
+    loop {
+        let state = cluster_state(&status.borrow_and_update());
+        now.send_if_modified(|known| std::mem::replace(known, state) != state);
+        if !known && let Some((cluster, _)) = ctx.setup.state.identity() {
+            known = true;
+            tracing::info!(
+                name = ctx.setup.cluster_name,
+                id = %cluster,
+                "the cluster is founded: put cluster_id = \"{cluster}\" into nodes.conf, so that \
+                 no server ever founds a second one",
+            );
+        }
+        tokio::select! {
+            () = ctx.stop.cancelled() => return,
+            changed = status.changed() => if changed.is_err() { return },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn disk_trouble_and_recovery_are_each_reported_once() {
+        let mut troubles = DiskProblems::default();
+        let begin = Instant::now();
+        let at = |s| begin + Duration::from_secs(s);
+        let slow = || vec![Reason::SlowDisk];
+        assert_eq!(troubles.on_check(vec![], at(0)), []);
+        assert_eq!(troubles.on_check(slow(), at(2)), [(Reason::SlowDisk, true)]);
+        assert_eq!(troubles.on_check(vec![], at(4)), [], "it may only pause");
+        assert_eq!(troubles.on_check(slow(), at(6)), []);
+        let both = vec![Reason::DiskFull, Reason::SlowDisk];
+        assert_eq!(troubles.on_check(both, at(8)), [(Reason::DiskFull, true)]);
+        let over = troubles.on_check(vec![], at(40));
+        assert_eq!(over, [(Reason::DiskFull, false), (Reason::SlowDisk, false)]);
+        assert_eq!(troubles.on_check(vec![], at(42)), []);
+    }
+}

@@ -1,0 +1,87 @@
+//! The parts of the documents of users and devices that earlier versions did not write.
+
+use super::fields::{FieldReader, date, int};
+use mongodb::bson::{Bson, Document, doc};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
+use rustchat_store::StoreError;
+
+pub(super) fn account(account: &Account) -> Document {
+    let time = |(id, at_ms): &(ConversationId, u64)| {
+        doc! { "conversation": id.to_string(), "at": date(*at_ms) }
+    };
+    doc! {
+        "status": account.status.word(),
+        "bot": account.bot,
+        "operator": account.operator,
+        "version": int(account.version),
+        "read_times": account.read_times.iter().map(time).collect::<Vec<_>>(),
+    }
+}
+
+pub(super) fn read_account(user: &FieldReader<'_>) -> Result<Account, StoreError> {
+    let Some(account) = user.document.get("account") else { return Ok(Account::default()) };
+    let read = inner(user, "account", account)?;
+    let time = |time| {
+        let read = inner(user, "read_times", time)?;
+        Ok((read.id("conversation", ConversationId::parse)?, read.date("at")?))
+    };
+    let status = |word: &str| UserStatus::ALL.into_iter().find(|status| status.word() == word);
+    Ok(Account {
+        status: read.id("status", status)?,
+        bot: read.flag("bot")?,
+        operator: read.flag("operator")?,
+        version: read.number("version")?,
+        read_times: read.list("read_times")?.iter().map(time).collect::<Result<_, StoreError>>()?,
+    })
+}
+
+pub(super) fn token(token: &Token) -> Document {
+    let post = |post: &RecentPost| {
+        doc! {
+            "id": int(post.id),
+            "subject": int(post.subject),
+            "key": int(post.key),
+            "at": date(post.at_ms),
+            "until": date(post.until_ms),
+        }
+    };
+    doc! {
+        "label": &token.label,
+        "no_replay": token.no_replay,
+        "hook": token.hook.map(|room| room.to_string()),
+        "posts": token.posts.iter().map(post).collect::<Vec<_>>(),
+    }
+}
+
+pub(super) fn read_token(device: &FieldReader<'_>) -> Result<Option<Box<Token>>, StoreError> {
+    let token = device.document.get("token").filter(|_| device.has("token"));
+    let Some(token) = token else { return Ok(None) };
+    let read = inner(device, "token", token)?;
+    let post = |post| {
+        let read = inner(device, "posts", post)?;
+        Ok(RecentPost {
+            id: read.number("id")?,
+            subject: read.number("subject")?,
+            key: read.number("key")?,
+            at_ms: read.date("at")?,
+            until_ms: read.date("until")?,
+        })
+    };
+    Ok(Some(Box::new(Token {
+        label: read.text("label")?.to_owned(),
+        no_replay: read.flag("no_replay")?,
+        hook: read.has("hook").then(|| read.id("hook", ConversationId::parse)).transpose()?,
+        posts: read.list("posts")?.iter().map(post).collect::<Result<_, StoreError>>()?,
+    })))
+}
+
+/// A reader of a document that is nested in `field` of another one.
+fn inner<'a>(
+    outer: &FieldReader<'a>,
+    field: &str,
+    value: &'a Bson,
+) -> Result<FieldReader<'a>, StoreError> {
+    let document = value.as_document().ok_or_else(|| outer.bad(field))?;
+    Ok(FieldReader { collection: outer.collection, document })
+}

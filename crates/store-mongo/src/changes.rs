@@ -1,0 +1,215 @@
+//! Finds edits and deletions, and the messages that they change. Commits wait for these queries, so
+//! none transfers a text, and each answer is small enough for one attempt on a slow connection.
+
+use super::db::Db;
+use super::exports::{self, WRITTEN_IDS};
+use super::fence::PORTION;
+use super::fields::{EXPORTS, FieldReader, MESSAGES, int, ints};
+use super::history::{IDS_PER_QUERY, ValidRange};
+use super::messages;
+use bytes::Bytes;
+use mongodb::bson::{Document, doc};
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_store::{EditPlace, Lookup, Position, StoreError};
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+
+/// The documents that are valid in a database.
+#[derive(Clone, Copy)]
+pub(super) struct Changes<'a> {
+    pub(super) db: &'a Db,
+    pub(super) valid: ValidRange,
+}
+
+/// The order of the index `changes`, ascending (1) or descending (-1).
+fn order(direction: i32) -> Document {
+    doc! { "refers_to": direction, "kind": direction, "_id": direction }
+}
+
+fn names<'a>(ids: impl IntoIterator<Item = &'a MessageId>) -> Vec<String> {
+    ids.into_iter().map(ToString::to_string).collect()
+}
+
+/// The place of a message's document, with the message that its `field` names.
+fn place(document: &Document, field: &str) -> Result<EditPlace, StoreError> {
+    let read = FieldReader { collection: MESSAGES, document };
+    Ok(EditPlace {
+        message: read.id(field, MessageId::parse)?,
+        conversation: read.id("conversation", ConversationId::parse)?,
+        seq: read.number("seq")?,
+    })
+}
+
+impl Changes<'_> {
+    /// See [`rustchat_store::Store::look_up`].
+    pub(super) async fn look_up(self, lookup: &Lookup) -> Result<Vec<EditPlace>, StoreError> {
+        match lookup {
+            Lookup::Messages(ids) => self.messages(ids).await,
+            Lookup::EditsAfter(places) => self.edits_with_text(places).await,
+            Lookup::DeletionBefore(places) => self.last_deletions(places).await,
+            Lookup::Written(ids) => self.written(ids).await,
+            Lookup::Reactions(ids) => self.of_kind(KIND_REACTION, ids, None).await,
+        }
+    }
+
+    /// The first `count` changes that `filter` matches.
+    async fn some(
+        self,
+        filter: Document,
+        direction: i32,
+        count: u32,
+    ) -> Result<Vec<EditPlace>, StoreError> {
+        let filter = self.valid.only(filter);
+        let order = order(direction);
+        let fields = doc! { "_id": 0, "refers_to": 1, "conversation": 1, "seq": 1 };
+        let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, count).await?;
+        found.iter().map(|document| place(document, "refers_to")).collect()
+    }
+
+    /// All bodies of one kind that refer to these messages, in one conversation or in any.
+    pub(super) async fn of_kind(
+        self,
+        kind: u32,
+        ids: &[MessageId],
+        within: Option<ConversationId>,
+    ) -> Result<Vec<EditPlace>, StoreError> {
+        let kind = int(kind.into());
+        let start = messages::key(within.unwrap_or(ConversationId(0)), 0);
+        let end = messages::key(within.unwrap_or(ConversationId(u64::MAX)), u64::MAX);
+        let mut names = names(ids);
+        names.sort_unstable();
+        names.dedup();
+        let mut all = Vec::new();
+        let mut rest = names.as_slice();
+        // The `_id` of the last change of the first remaining message, if it has more.
+        let mut resume: Option<String> = None;
+        while !rest.is_empty() {
+            let count = if resume.is_some() { 1 } else { rest.len().min(IDS_PER_QUERY) };
+            let (asked, later) = rest.split_at(count);
+            let after = resume.take().unwrap_or_else(|| start.clone());
+            let filter = doc! {
+                "refers_to": { "$in": asked.to_vec() }, "kind": kind.clone(),
+                "_id": { "$gt": after, "$lte": &end },
+            };
+            let mut found = self.some(filter, 1, PORTION).await?;
+            match found.last().filter(|_| found.len() == PORTION as usize) {
+                Some(last) => {
+                    let name = last.message.to_string();
+                    rest = rest.split_at(asked.partition_point(|other| *other < name)).1;
+                    resume = Some(messages::key(last.conversation, last.seq));
+                }
+                None => rest = later,
+            }
+            all.append(&mut found);
+        }
+        Ok(all)
+    }
+
+    /// An edit that has lost its text has another kind, so no earlier one needs to be skipped.
+    async fn edits_with_text(self, places: &[EditPlace]) -> Result<Vec<EditPlace>, StoreError> {
+        let mut by_conversation: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for place in places {
+            by_conversation.entry(place.conversation).or_default().push(place.message);
+        }
+        let mut all = Vec::new();
+        for (conversation, ids) in by_conversation {
+            all.extend(self.of_kind(KIND_EDIT, &ids, Some(conversation)).await?);
+        }
+        Ok(all)
+    }
+
+    /// Asks for all deletions at once, and for each last one only if there are more than messages.
+    async fn last_deletions(self, places: &[EditPlace]) -> Result<Vec<EditPlace>, StoreError> {
+        let mut all = Vec::new();
+        let kind = int(KIND_DELETION.into());
+        for places in places.chunks(IDS_PER_QUERY) {
+            let ids = names(places.iter().map(|place| &place.message));
+            let end = places.iter().map(|place| messages::key(place.conversation, place.seq)).max();
+            let filter =
+                doc! { "refers_to": { "$in": ids }, "kind": kind.clone(), "_id": { "$lt": end } };
+            let most = u32::try_from(places.len() + 1).unwrap_or(u32::MAX);
+            let mut found = self.some(filter, 1, most).await?;
+            if found.len() <= places.len() {
+                all.append(&mut found);
+                continue;
+            }
+            for &EditPlace { message, conversation, seq } in places {
+                let filter = doc! {
+                    "refers_to": message.to_string(), "kind": kind.clone(),
+                    "_id": messages::keys(conversation, (0, seq.saturating_sub(1))),
+                };
+                all.extend(self.some(filter, -1, 1).await?);
+            }
+        }
+        Ok(all)
+    }
+
+    async fn messages(self, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+        let fields = doc! { "_id": 0, "id": 1, "conversation": 1, "seq": 1 };
+        let mut all = Vec::new();
+        let by_device = ids.chunk_by(|a, b| (a.device, a.group) == (b.device, b.group));
+        for of_device in Vec::from_iter(by_device) {
+            for ids in of_device.chunks(IDS_PER_QUERY) {
+                let Some(first) = ids.first() else { continue };
+                let numbers: Vec<u64> = ids.iter().map(|id| id.number).collect();
+                let filter = self.valid.only(doc! {
+                    "device": first.device.to_string(), "group": int(first.group.into()),
+                    "number": { "$in": ints(&numbers) },
+                });
+                let order = doc! { "device": 1, "group": 1, "number": 1 };
+                let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, PORTION).await?;
+                for document in &found {
+                    all.push(place(document, "id")?);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// The exports of messages for rooms of other clusters. A message has at most one.
+    pub(super) async fn written(self, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+        let mut all = Vec::new();
+        // Most clusters have no exports, and need not send many IDs to learn that.
+        let any = doc! {};
+        let id = doc! { "_id": 1 };
+        if ids.len() > IDS_PER_QUERY && self.db.some(EXPORTS, &any, None, &id, 1).await?.is_empty()
+        {
+            return Ok(all);
+        }
+        for ids in ids.chunks(IDS_PER_QUERY) {
+            let filter = self.valid.only(doc! { WRITTEN_IDS: { "$in": names(ids) } });
+            let fields = doc! {
+                "entry": 1, "link": 1, "position": 1, "first": 1,
+                WRITTEN_IDS: { "$setIntersection": [format!("${WRITTEN_IDS}"), names(ids)] },
+            };
+            for document in &self.db.some(EXPORTS, &filter, None, &fields, PORTION).await? {
+                let place = exports::place(document)?;
+                let conversation = place.conversation();
+                let seq = place.position;
+                let messages = exports::written(document);
+                all.extend(messages.map(|message| EditPlace { message, conversation, seq }));
+            }
+        }
+        Ok(all)
+    }
+
+    /// See [`rustchat_store::Store::outlines`].
+    pub(super) async fn outlines(self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError> {
+        let order = doc! { "_id": 1 };
+        let fields = doc! { "text": 0, "data": 0, "note": 0 };
+        let mut all = Vec::new();
+        for positions in positions.chunks(IDS_PER_QUERY) {
+            let keys: Vec<_> = positions.iter().map(|&(id, seq)| messages::key(id, seq)).collect();
+            let filter = self.valid.only(doc! { "_id": { "$in": keys } });
+            let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, PORTION).await?;
+            for mut document in found {
+                // No body is empty.
+                document.insert("text", "-");
+                let entry = messages::place(&document)?.entry;
+                all.push(stored::encode_runs(&[messages::alone(&document)?], entry));
+            }
+        }
+        Ok(all)
+    }
+}

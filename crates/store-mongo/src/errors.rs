@@ -1,0 +1,119 @@
+//! Classifies errors of the MongoDB driver by what the store does next.
+
+use super::fields::{self, DUPLICATE};
+use mongodb::bson::{Bson, Document};
+use mongodb::error::{Error, ErrorKind};
+use rustchat_store::StoreError;
+use std::error::Error as _;
+
+/// Server codes for missing rights and for a failed login.
+const REFUSED: [i32; 2] = [13, 18];
+
+pub(super) enum DatabaseError {
+    /// The outcome is unknown, or a later attempt may succeed.
+    Retry(String),
+    /// The database refuses access. Only final at the first start, because a restarting database
+    /// also refuses logins for a moment.
+    Refused(StoreError),
+    /// No later attempt can succeed.
+    Final(StoreError),
+}
+
+/// Classifies an error of the driver.
+pub(super) fn classify(error: Error) -> DatabaseError {
+    let why = text(&error);
+    match error.kind.as_ref() {
+        ErrorKind::Authentication { .. } => match code_of_source(&error) {
+            // The login was interrupted, for example by a shutdown.
+            Some(code) if !REFUSED.contains(&code) => {
+                DatabaseError::Retry(format!("{why} (code {code})"))
+            }
+            _ => DatabaseError::Refused(refused(&why)),
+        },
+        ErrorKind::Command(command) if REFUSED.contains(&command.code) => {
+            DatabaseError::Refused(refused(&why))
+        }
+        ErrorKind::IncompatibleServer { .. } => DatabaseError::Refused(incompatible(&why)),
+        ErrorKind::ServerSelection { message, .. } if message.contains("reports wire version") => {
+            DatabaseError::Refused(incompatible(&why))
+        }
+        ErrorKind::InvalidTlsConfig { .. } => DatabaseError::Refused(wrong_url(&error)),
+        ErrorKind::InvalidArgument { .. } => DatabaseError::Final(wrong_url(&error)),
+        _ => DatabaseError::Retry(why),
+    }
+}
+
+/// Classifies an error in the URL. Names that cannot be resolved now may be resolved later.
+pub(super) fn wrong_url(error: &Error) -> StoreError {
+    let why = format!("--store: {}", text(error));
+    match error.kind.as_ref() {
+        ErrorKind::DnsResolve { .. } => StoreError::Unavailable(why),
+        _ => StoreError::NotOurs(why),
+    }
+}
+
+fn code_of_source(error: &Error) -> Option<i32> {
+    error.source().and_then(|source| source.downcast_ref::<Error>()).and_then(code)
+}
+
+fn refused(why: &str) -> StoreError {
+    StoreError::NotOurs(format!(
+        "the database refuses this user or password: {why}; check the URL given with --store or \
+         in nodes.conf, and the user's rights on the database"
+    ))
+}
+
+fn incompatible(why: &str) -> StoreError {
+    StoreError::NotOurs(format!("the database is too old: {why} Use MongoDB 4.4 or newer"))
+}
+
+/// The server's code for a command that failed.
+pub(super) fn code(error: &Error) -> Option<i32> {
+    match error.kind.as_ref() {
+        ErrorKind::Command(command) => Some(command.code),
+        _ => None,
+    }
+}
+
+/// The error's message without the driver's wrapping.
+pub(super) fn text(error: &Error) -> String {
+    match error.kind.as_ref() {
+        ErrorKind::Command(command) => format!("{} (code {})", command.message, command.code),
+        kind => kind.to_string(),
+    }
+}
+
+/// Refuses a reply that is not yet durable on a majority, or has errors other than duplicate keys.
+pub(super) fn checked(reply: Document) -> Result<Document, DatabaseError> {
+    if let Ok(error) = reply.get_document("writeConcernError") {
+        return Err(DatabaseError::Retry(write_error_text(error)));
+    }
+    let errors = reply.get_array("writeErrors").map(Vec::as_slice).unwrap_or_default();
+    let mut errors = errors.iter().filter_map(Bson::as_document);
+    match errors.find(|error| fields::number(error, "code") != Some(DUPLICATE)) {
+        Some(error) => Err(DatabaseError::Retry(write_error_text(error))),
+        None => Ok(reply),
+    }
+}
+
+fn write_error_text(error: &Document) -> String {
+    let code = fields::number(error, "code").unwrap_or(0);
+    let message = error.get_str("errmsg").unwrap_or("no reason was given");
+    format!("it refuses a write: {message} (code {code})")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use mongodb::bson::doc;
+
+    #[test]
+    fn a_write_without_a_majority_is_not_done() {
+        let late = doc! { "code": 64, "errmsg": "waiting for replication timed out" };
+        let reply = doc! { "ok": 1.0, "writeConcernError": late };
+        assert!(
+            matches!(checked(reply), Err(DatabaseError::Retry(why)) if why.contains("replication"))
+        );
+        assert!(checked(doc! { "ok": 1.0 }).is_ok());
+    }
+}

@@ -1,0 +1,308 @@
+//! Documents of exports to other clusters, one for each position, which people can read and query.
+//!
+//! `_id` consists of the other cluster's number and the position, so the exports to a cluster are a
+//! range of IDs. `entry`, `first` and `before` record the position in the log: the entry's index,
+//! the entry's first position for this cluster, and the hash before it. With them every row can be
+//! rebuilt, byte for byte.
+
+use super::fields::{self, FieldReader, date, hex, int};
+use super::messages::{body, put_body};
+use bytes::Bytes;
+use mongodb::bson::{Bson, Document, doc};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::link::{Export, LinkNumber, Marks, Messages};
+use rustchat_chat::write::Write;
+use rustchat_store::StoreError;
+use rustchat_store::record::{Row, Table};
+use rustchat_store::tables::unreadable;
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+
+const MESSAGES: &str = "messages";
+const MARKS: &str = "marks";
+const ROOM: &str = "room";
+/// Field with the IDs of the messages that local users wrote for a room of the other cluster.
+pub(super) const WRITTEN_IDS: &str = "message_ids";
+/// Field that exists only if some of the messages were deleted: the chain hash up to the export,
+/// from before the deletion.
+const HASH: &str = "hash";
+
+/// The `_id` of an export; sorts by cluster and position.
+pub(super) fn key(link: LinkNumber, position: u64) -> String {
+    format!("{link:016x}:{position:020}")
+}
+
+/// The documents of all exports in rows of history. The log index of each comes from its row of the
+/// history index, which must be among `rows`.
+///
+/// # Errors
+/// `Corrupt` if a row cannot be read, or has no row in the history index.
+pub(super) fn documents_in<'a>(
+    rows: impl Iterator<Item = &'a Row> + Clone,
+) -> Result<Vec<Document>, StoreError> {
+    let mut entries = BTreeMap::new();
+    for row in rows.clone().filter(|row| row.table == Table::HistoryIndex) {
+        let (entry, place) = stored::parse_history_index_key(&row.key).map_err(unreadable)?;
+        if let Some(link) = place.link() {
+            let first = stored::parse_history_index_value(&row.value).map_err(unreadable)?;
+            entries.insert((link, first), entry);
+        }
+    }
+    let mut all = Vec::new();
+    for row in rows.filter(|row| row.table == Table::Exports) {
+        let (link, first) = stored::parse_exports_key(&row.key).map_err(unreadable)?;
+        let (before, items) = stored::decode_exports(row.value.clone()).map_err(unreadable)?;
+        let entry = entries.get(&(link, first)).copied().ok_or_else(|| {
+            StoreError::Corrupt(format!(
+                "the index has no entry for message {first} of link {link}"
+            ))
+        })?;
+        for (item, position) in items.iter().zip(first..) {
+            let mut document = doc! {
+                "_id": key(link, position), "link": int(link), "position": int(position),
+            };
+            document.extend(match item {
+                Export::Messages(messages) => of_messages(messages),
+                Export::Marks(marks) => of_marks(marks),
+                Export::Deleted { messages, hash } => {
+                    let mut document = of_messages(messages);
+                    document.insert(HASH, hex(hash));
+                    document
+                }
+                Export::Room(room) | Export::DeletedInRoom { room, .. } => {
+                    // Left encoded: people can read these messages in the room's history.
+                    let mut document =
+                        doc! { "what": ROOM, "room": room.room.to_string(), "data": data(item) };
+                    if let Some(run) = item.written() {
+                        let ids = (0..run.count()).map(|offset| run.id(offset).to_string());
+                        document.insert(WRITTEN_IDS, ids.collect::<Vec<_>>());
+                    }
+                    document
+                }
+            });
+            document.insert("entry", int(entry));
+            document.insert("first", int(first));
+            document.insert("before", hex(&before));
+            all.push(document);
+        }
+    }
+    Ok(all)
+}
+
+/// The update of an export after messages in it were deleted. `None` if there are none.
+pub(super) fn with_deleted(export: &Export) -> Option<Document> {
+    let changed = match export {
+        Export::Deleted { messages, hash } => doc! { "bodies": bodies(messages), HASH: hex(hash) },
+        Export::DeletedInRoom { .. } => doc! { "data": data(export) },
+        Export::Messages(_) | Export::Marks(_) | Export::Room(_) => return None,
+    };
+    Some(doc! { "$set": changed })
+}
+
+/// An export about a room, encoded as protobuf and then as hexadecimal digits.
+fn data(export: &Export) -> String {
+    hex(&stored::encode_export(export))
+}
+
+fn bodies(m: &Messages) -> Vec<Document> {
+    let document = |body| {
+        let mut document = Document::new();
+        put_body(&mut document, body);
+        document
+    };
+    m.bodies.iter().map(document).collect()
+}
+
+fn of_messages(m: &Messages) -> Document {
+    doc! {
+        "what": MESSAGES,
+        "from": &m.name,
+        "from_id": m.sender.to_string(),
+        "to_id": m.to.to_string(),
+        "origin": m.origin.to_string(),
+        "device": m.device.to_string(),
+        "first_number": int(m.first_number),
+        "at": date(m.at_ms),
+        "bodies": bodies(m),
+    }
+}
+
+fn of_marks(m: &Marks) -> Document {
+    let mut document = doc! {
+        "what": MARKS,
+        "reader_id": m.reader.to_string(),
+        "writer_id": m.writer.to_string(),
+    };
+    for (field, place) in [("delivered", m.delivered), ("read", m.read)] {
+        if let Some((device, number)) = place {
+            document.insert(field, doc! { "device": device.to_string(), "number": int(number) });
+        }
+    }
+    document
+}
+
+/// The position of an export.
+pub(super) struct ExportPosition {
+    /// Index of its log entry.
+    pub entry: u64,
+    /// The other cluster's number.
+    pub link: LinkNumber,
+    pub position: u64,
+    /// The entry's first position for that cluster.
+    pub first: u64,
+}
+
+impl ExportPosition {
+    /// The conversation ID that represents this cluster in the history index.
+    pub(super) const fn conversation(&self) -> ConversationId {
+        ConversationId::of_link(self.link)
+    }
+}
+
+const fn reading(document: &Document) -> FieldReader<'_> {
+    FieldReader { collection: fields::EXPORTS, document }
+}
+
+/// Reads the position of an export.
+///
+/// # Errors
+/// `Corrupt` if a field cannot be read.
+pub(super) fn place(document: &Document) -> Result<ExportPosition, StoreError> {
+    let read = reading(document);
+    Ok(ExportPosition {
+        entry: read.number("entry")?,
+        link: read.number("link")?,
+        position: read.number("position")?,
+        first: read.number("first")?,
+    })
+}
+
+/// The messages that this export carries to a room of the other cluster.
+pub(super) fn written(document: &Document) -> impl Iterator<Item = MessageId> + '_ {
+    let ids = document.get_array(WRITTEN_IDS).map(Vec::as_slice).unwrap_or_default();
+    ids.iter().filter_map(|id| id.as_str().and_then(MessageId::parse))
+}
+
+/// Rebuilds the rows of one entry's exports to one cluster from all their documents, which must be
+/// in order of position.
+///
+/// # Errors
+/// `Corrupt` if a field cannot be read or a position is missing.
+pub(super) fn rows(documents: &[Document]) -> Result<Vec<Row>, StoreError> {
+    let Some(head) = documents.first() else { return Ok(Vec::new()) };
+    let at = place(head)?;
+    let before = reading(head).hex("before")?;
+    let mut items = Vec::new();
+    for (document, position) in documents.iter().zip(at.first..) {
+        if place(document)?.position != position {
+            return Err(reading(document).bad("predecessor"));
+        }
+        items.push(item(&reading(document))?);
+    }
+    let link = at.link;
+    let first = at.first;
+    Ok(stored::rows(at.entry, &Write::Exports { link, first, before, items }))
+}
+
+/// Groups the exports of one entry by cluster, in order of position.
+pub(super) fn by_link(
+    documents: Vec<Document>,
+) -> Result<BTreeMap<ConversationId, Vec<Document>>, StoreError> {
+    let mut sorted = BTreeMap::new();
+    for document in documents {
+        let place = place(&document)?;
+        sorted.insert((place.conversation(), place.position), document);
+    }
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for ((room, _), document) in sorted {
+        all.entry(room).or_default().push(document);
+    }
+    Ok(all)
+}
+
+fn item(read: &FieldReader<'_>) -> Result<Export, StoreError> {
+    match read.text("what")? {
+        MESSAGES if read.has(HASH) => {
+            Ok(Export::Deleted { messages: read_messages(read)?, hash: read.hex(HASH)? })
+        }
+        MESSAGES => read_messages(read).map(Export::Messages),
+        MARKS => Ok(Export::Marks(Marks {
+            reader: read.id("reader_id", UserId::parse)?,
+            writer: read.id("writer_id", UserId::parse)?,
+            delivered: sent_place(read, "delivered")?,
+            read: sent_place(read, "read")?,
+        })),
+        ROOM => {
+            let data = read.id("data", fields::unhex).map(Bytes::from)?;
+            stored::decode_export(data).map_err(|_| read.bad("data"))
+        }
+        _ => Err(read.bad("what")),
+    }
+}
+
+fn read_messages(read: &FieldReader<'_>) -> Result<Messages, StoreError> {
+    let bodies = read.list("bodies")?.iter().map(|one| read_body(read, one));
+    Ok(Messages {
+        sender: read.id("from_id", UserId::parse)?,
+        name: read.text("from")?.to_owned(),
+        to: read.id("to_id", UserId::parse)?,
+        origin: read.id("origin", ClusterId::parse)?,
+        device: read.id("device", DeviceId::parse)?,
+        first_number: read.number("first_number")?,
+        at_ms: read.date("at")?,
+        bodies: bodies.collect::<Result<_, _>>()?,
+    })
+}
+
+fn read_body(
+    read: &FieldReader<'_>,
+    one: &Bson,
+) -> Result<rustchat_chat::message::Body, StoreError> {
+    let document = one.as_document().ok_or_else(|| read.bad("bodies"))?;
+    body(&FieldReader { collection: read.collection, document }).map_err(|_| read.bad("bodies"))
+}
+
+fn sent_place(read: &FieldReader<'_>, field: &str) -> Result<Option<(DeviceId, u64)>, StoreError> {
+    if !read.has(field) {
+        return Ok(None);
+    }
+    let document = read.document.get_document(field).map_err(|_| read.bad(field))?;
+    let inner = FieldReader { collection: read.collection, document };
+    let place =
+        inner.id("device", DeviceId::parse).and_then(|id| Ok((id, inner.number("number")?)));
+    place.map(Some).map_err(|_| read.bad(field))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rand::Rng;
+    use rustchat_chat::scripts;
+    use rustchat_wire::random;
+
+    #[test]
+    fn every_row_comes_back_from_its_documents() {
+        scripts::seeds(500, |rng| {
+            let items: Vec<Export> =
+                (0..rng.random_range(1..9)).map(|_| random::export(rng)).collect();
+            let link = rng.random_range(1..64);
+            let first = rng.random_range(1..1 << 40);
+            let write = Write::Exports { link, first, before: rng.random(), items };
+            let rows = stored::rows(rng.random_range(0..1 << 40), &write);
+            assert_eq!(self::rows(&documents_in(rows.iter()).unwrap()).unwrap(), rows);
+        });
+    }
+
+    #[test]
+    fn a_missing_position_is_named() {
+        scripts::seeds(20, |rng| {
+            let items = vec![random::export(rng), random::export(rng), random::export(rng)];
+            let write = Write::Exports { link: 3, first: 7, before: [1; 32], items };
+            let rows = stored::rows(1, &write);
+            let mut documents = documents_in(rows.iter()).unwrap();
+            documents.remove(1);
+            let error = self::rows(&documents).unwrap_err().to_string();
+            assert!(error.contains("exports") && error.contains("predecessor"), "{error}");
+        });
+    }
+}

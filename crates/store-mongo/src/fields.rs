@@ -1,0 +1,207 @@
+//! Names of collections, and conversions between plain values and document fields. Numbers are
+//! 64-bit integers, IDs and names strings, times dates.
+
+use bytes::Bytes;
+use mongodb::bson::spec::BinarySubtype;
+use mongodb::bson::{Binary, Bson, DateTime, Document, doc};
+use rustchat_store::StoreError;
+use rustchat_store::record::LogId;
+
+/// The node itself: the owner, the vote and the log's bounds.
+pub(super) const NODE: &str = "node";
+pub(super) const LOG: &str = "log";
+/// The checkpoint.
+pub(super) const APPLIED: &str = "applied";
+/// The rolling hash after each log entry.
+pub(super) const HASHES: &str = "hashes";
+pub(super) const CLUSTER: &str = "cluster";
+pub(super) const USERS: &str = "users";
+pub(super) const DEVICES: &str = "devices";
+pub(super) const CONVERSATIONS: &str = "conversations";
+/// How far each member of a conversation has received and read it.
+pub(super) const CURSORS: &str = "cursors";
+/// The last send number of each device, and refused sends.
+pub(super) const SENDS: &str = "sends";
+pub(super) const MESSAGES: &str = "messages";
+/// Other clusters.
+pub(super) const LINKS: &str = "links";
+pub(super) const ROOMS: &str = "rooms";
+/// The members of rooms.
+pub(super) const MEMBERS: &str = "members";
+/// Which servers hold which part of the history.
+pub(super) const SHARDS: &str = "shards";
+/// Exports to other clusters.
+pub(super) const EXPORTS: &str = "exports";
+/// Messages of a snapshot that will replace all others.
+pub(super) const INCOMING: &str = "incoming_messages";
+/// Exports of a snapshot that will replace all others.
+pub(super) const INCOMING_EXPORTS: &str = "incoming_exports";
+/// The small state of a snapshot, until it has replaced the current one.
+pub(super) const INCOMING_STATE: &str = "incoming_state";
+
+/// Collections of the small state, in the order in which they are loaded.
+pub(super) const SMALL: [&str; 10] =
+    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS, SHARDS];
+
+/// In every document: the number of the write that changed it last. See `fence`.
+pub(super) const WRITTEN: &str = "written";
+
+/// The server's code for a duplicate `_id` or other unique key.
+pub(super) const DUPLICATE: u64 = 11000;
+
+/// The write concern of every write to the server that sent this `hello`: in the journal of a
+/// majority. A standalone MongoDB 8 answers `w: "majority"` before it has written its journal, even
+/// with `j: true`, so it gets `w: 1`.
+pub(super) fn durable(hello: &Document) -> Document {
+    let is_standalone =
+        ["setName", "isreplicaset", "msg"].iter().all(|key| !hello.contains_key(key));
+    if is_standalone {
+        doc! { "w": 1, "j": true }
+    } else {
+        doc! { "w": "majority", "j": true }
+    }
+}
+
+/// Stores a number bit for bit. The protocol's numbers never reach the sign bit.
+pub(super) fn int(number: u64) -> Bson {
+    Bson::Int64(number.cast_signed())
+}
+
+pub(super) fn ints(numbers: &[u64]) -> Vec<Bson> {
+    numbers.iter().map(|number| int(*number)).collect()
+}
+
+/// Converts milliseconds of UNIX time.
+pub(super) fn date(ms: u64) -> Bson {
+    Bson::DateTime(DateTime::from_millis(ms.cast_signed()))
+}
+
+/// Raw bytes; only for the log and the checkpoint.
+pub(super) fn bytes(bytes: &[u8]) -> Bson {
+    Bson::Binary(Binary { subtype: BinarySubtype::Generic, bytes: bytes.to_vec() })
+}
+
+/// Encodes bytes as lower-case hexadecimal digits.
+pub(super) fn hex(bytes: &[u8]) -> String {
+    let halves = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+    halves.filter_map(|half| char::from_digit(half.into(), 16)).collect()
+}
+
+/// Decodes hexadecimal digits.
+pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
+    if !text.is_ascii() || !text.len().is_multiple_of(2) {
+        return None;
+    }
+    let pairs = text.as_bytes().chunks(2).map(|pair| std::str::from_utf8(pair).ok());
+    pairs.map(|pair| u8::from_str_radix(pair?, 16).ok()).collect()
+}
+
+/// Reads a numeric field.
+pub(super) fn number(document: &Document, field: &str) -> Option<u64> {
+    number_of(document.get(field)?)
+}
+
+/// Reads a number; servers answer with any of three types.
+fn number_of(value: &Bson) -> Option<u64> {
+    match value {
+        Bson::Int64(n) => Some(n.cast_unsigned()),
+        Bson::Int32(n) => u64::try_from(*n).ok(),
+        Bson::Double(n) if *n >= 0.0 && n.fract() == 0.0 => Some(*n as u64),
+        _ => None,
+    }
+}
+
+/// Whether the field is true; false if it is missing.
+pub(super) fn flag(document: &Document, field: &str) -> bool {
+    document.get_bool(field).unwrap_or(false)
+}
+
+pub(super) fn log_id(id: Option<LogId>) -> Bson {
+    id.map_or(Bson::Null, |id| {
+        Bson::Document(doc! { "term": int(id.term), "index": int(id.index) })
+    })
+}
+
+/// Reads fields of a document, with errors that name the document.
+pub(super) struct FieldReader<'a> {
+    pub collection: &'a str,
+    pub document: &'a Document,
+}
+
+impl FieldReader<'_> {
+    /// The error for a field that is missing or has the wrong type.
+    pub(super) fn bad(&self, field: &str) -> StoreError {
+        let id = self.document.get("_id").map_or_else(|| "?".to_owned(), ToString::to_string);
+        StoreError::Corrupt(format!(
+            "document {id} of collection {} has no readable {field}; bring this server back with \
+             `rustchat serve --rejoin`",
+            self.collection
+        ))
+    }
+
+    /// Whether the field exists and is not null; older versions did not write all fields.
+    pub(super) fn has(&self, field: &str) -> bool {
+        !matches!(self.document.get(field), None | Some(Bson::Null))
+    }
+
+    pub(super) fn text(&self, field: &str) -> Result<&str, StoreError> {
+        self.document.get_str(field).map_err(|_| self.bad(field))
+    }
+
+    pub(super) fn number(&self, field: &str) -> Result<u64, StoreError> {
+        number(self.document, field).ok_or_else(|| self.bad(field))
+    }
+
+    pub(super) fn small<T: TryFrom<u64>>(&self, field: &str) -> Result<T, StoreError> {
+        T::try_from(self.number(field)?).map_err(|_| self.bad(field))
+    }
+
+    pub(super) fn flag(&self, field: &str) -> Result<bool, StoreError> {
+        self.document.get_bool(field).map_err(|_| self.bad(field))
+    }
+
+    pub(super) fn date(&self, field: &str) -> Result<u64, StoreError> {
+        let date = self.document.get_datetime(field).map_err(|_| self.bad(field))?;
+        Ok(date.timestamp_millis().cast_unsigned())
+    }
+
+    pub(super) fn bytes(&self, field: &str) -> Result<Bytes, StoreError> {
+        let bytes = self.document.get_binary_generic(field).map_err(|_| self.bad(field))?;
+        Ok(Bytes::copy_from_slice(bytes))
+    }
+
+    /// Reads a field with hexadecimal digits of a fixed length.
+    pub(super) fn hex<const N: usize>(&self, field: &str) -> Result<[u8; N], StoreError> {
+        let bytes = unhex(self.text(field)?).ok_or_else(|| self.bad(field))?;
+        bytes.try_into().map_err(|_| self.bad(field))
+    }
+
+    /// Reads a field with an ID, which `parse` converts.
+    pub(super) fn id<T>(
+        &self,
+        field: &str,
+        parse: impl FnOnce(&str) -> Option<T>,
+    ) -> Result<T, StoreError> {
+        parse(self.text(field)?).ok_or_else(|| self.bad(field))
+    }
+
+    pub(super) fn log_id(&self, field: &str) -> Result<Option<LogId>, StoreError> {
+        match self.document.get(field) {
+            None | Some(Bson::Null) => Ok(None),
+            Some(Bson::Document(document)) => {
+                let part = |name| number(document, name).ok_or_else(|| self.bad(field));
+                Ok(Some(LogId { term: part("term")?, index: part("index")? }))
+            }
+            Some(_) => Err(self.bad(field)),
+        }
+    }
+
+    pub(super) fn list(&self, field: &str) -> Result<&[Bson], StoreError> {
+        self.document.get_array(field).map(Vec::as_slice).map_err(|_| self.bad(field))
+    }
+
+    pub(super) fn numbers(&self, field: &str) -> Result<Vec<u64>, StoreError> {
+        let numbers = self.list(field)?.iter().map(number_of).collect::<Option<_>>();
+        numbers.ok_or_else(|| self.bad(field))
+    }
+}

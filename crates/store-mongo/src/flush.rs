@@ -1,0 +1,288 @@
+//! Writes applied entries to the database in the background. First messages, exports and hashes,
+//! which are not valid yet; then the checkpoint, which makes them valid; then the documents of the
+//! small state, which people read. Every write is idempotent: if the process ends in between, the
+//! next process repeats them.
+
+use super::applied;
+use super::db::Db;
+use super::documents::{self, Directory};
+use super::exports;
+use super::fence;
+use super::fields::{EXPORTS, HASHES, MEMBERS, MESSAGES, SMALL, WRITTEN, hex, int};
+use super::history::ValidRange;
+use super::lease::{FatalError, Lease};
+use super::messages;
+use super::rooms;
+use super::state::{StateChange, StateWriter};
+use bytes::Bytes;
+use futures::future::try_join_all;
+use mongodb::bson::{Document, doc};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::limits::STORE_FLUSH_PAUSE;
+use rustchat_chat::write::{Mark as Cursor, Write};
+use rustchat_store::StoreError;
+use rustchat_store::record::{Checkpoint, Row, Table};
+use rustchat_store::tables::{is_small, unreadable};
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::sync::{Mutex, watch};
+use tokio_util::sync::CancellationToken;
+
+/// Maximum bytes of rows in one flush, unless a single entry has more. The checkpoint's document,
+/// which also holds the rows of the small state, may have at most 16 MB.
+const BYTES: usize = 4 << 20;
+/// Maximum number of messages marked as read by one command.
+const MARKED: u64 = 5000;
+
+/// Writes the state; also used at start to complete the unfinished work of an earlier process.
+pub(super) struct Flush {
+    pub(super) db: Arc<Db>,
+    pub(super) lease: Arc<Lease>,
+    pub(super) fatal: FatalError,
+    pub(super) state: Arc<StateWriter>,
+    /// Number of the first write whose history documents are valid.
+    pub(super) since: AtomicU64,
+    /// Held while documents are written.
+    pub(super) names: Mutex<Directory>,
+}
+
+impl Flush {
+    /// Flushes until `closed`, or until the database fails. `durable` is the index after the log's
+    /// last durable entry.
+    pub(super) async fn run(
+        self: Arc<Self>,
+        closed: CancellationToken,
+        mut durable: watch::Receiver<u64>,
+    ) {
+        loop {
+            let steps = self.state.next(BYTES);
+            let Some(last) = steps.last() else {
+                tokio::select! {
+                    () = closed.cancelled() => return,
+                    () = self.state.more.notified() => continue,
+                }
+            };
+            // Other nodes can commit an entry before it is in this log. The state waits for it: a
+            // state ahead of its log then always means that the log has lost entries.
+            tokio::select! {
+                () = closed.cancelled() => return,
+                there = durable.wait_for(|next| *next > last.index()) => {
+                    // The log was dropped.
+                    if there.is_err() {
+                        return;
+                    }
+                }
+            }
+            if let Err(error) = self.flush(&steps).await {
+                drop(self.fatal.note(error));
+                return;
+            }
+            // Pauses, so that entries that arrive meanwhile are flushed together, unless a caller
+            // is waiting.
+            tokio::select! {
+                () = tokio::time::sleep(STORE_FLUSH_PAUSE) => {}
+                () = self.state.flush_now.notified() => {}
+            }
+        }
+    }
+
+    async fn flush(&self, steps: &[Arc<StateChange>]) -> Result<(), StoreError> {
+        self.fatal.check()?;
+        let Some(last) = steps.last() else { return Ok(()) };
+        let mut names = self.names.lock().await;
+        steps.iter().flat_map(|step| &step.writes).for_each(|write| names.learn(write));
+        let messages = messages_of(steps, &names)?;
+        let hashes = hashes_of(steps);
+        let told = exports::documents_in(steps.iter().flat_map(|step| &step.rows))?;
+        futures::future::try_join3(
+            self.put_messages(messages),
+            fence::put(&self.db, &self.lease, EXPORTS, told),
+            fence::put(&self.db, &self.lease, HASHES, hashes),
+        )
+        .await?;
+        let small = newest(steps.iter().flat_map(|step| &step.rows));
+        let fields = applied::flush_fields(&last.checkpoint, &small);
+        applied::set(&self.db, &self.lease, fields).await?;
+        self.state.flushed_first(steps.len());
+        let entry = last.index();
+        self.write_small(&small, entry, &no_later_than(entry), &mut names).await
+    }
+
+    /// Selects the valid documents of history among those of entries up to `upto`.
+    pub(super) fn valid_range(&self, upto: u64) -> ValidRange {
+        ValidRange { upto, since: self.since.load(Ordering::Relaxed) }
+    }
+
+    pub(super) async fn put_messages(&self, documents: Vec<Document>) -> Result<(), StoreError> {
+        let there = fence::insert(&self.db, &self.lease, MESSAGES, documents).await?;
+        let since = self.since.load(Ordering::Relaxed);
+        if since > 0 && !there.is_empty() {
+            // A late write of a replaced history may have left a message with the same send number.
+            let void = |document: &Document| {
+                let field = |field: &str| document.get(field).cloned();
+                doc! {
+                    "device": field("device"), "group": field("group"), "number": field("number"),
+                    WRITTEN: fence::before(since),
+                }
+            };
+            self.db.delete(MESSAGES, there.iter().map(void).collect()).await?;
+        }
+        fence::replace(&self.db, &self.lease, MESSAGES, there, &doc! {}).await.map(drop)
+    }
+
+    /// Writes the documents of small-state rows as of log index `entry`, replacing only documents
+    /// that `older` matches.
+    pub(super) async fn write_small(
+        &self,
+        rows: &[Row],
+        entry: u64,
+        older: &Document,
+        names: &mut Directory,
+    ) -> Result<(), StoreError> {
+        let writes = rows.iter().map(|row| stored::write_of(row).map_err(unreadable));
+        let writes: Vec<Write> = writes.collect::<Result<_, _>>()?;
+        self.rename_rooms(names).await?;
+        let mut all: BTreeMap<&str, Vec<Document>> = BTreeMap::new();
+        for write in &writes {
+            let Some((collection, document)) = documents::document(write, entry, names) else {
+                continue;
+            };
+            all.entry(collection).or_default().push(document);
+        }
+        let replace =
+            |(collection, all)| fence::replace(&self.db, &self.lease, collection, all, older);
+        try_join_all(all.into_iter().map(replace)).await?;
+        self.mark_read(&writes, names).await
+    }
+
+    /// Writes the new names of rooms into the documents of their members. This is done before the
+    /// rooms' own documents change, so that after a crash the rename is detected and repeated.
+    async fn rename_rooms(&self, names: &mut Directory) -> Result<(), StoreError> {
+        let rename = |(room, name): (ConversationId, String)| {
+            let old = doc! { "_id": rooms::members_of(room), "room": { "$ne": &name } };
+            doc! { "q": old, "u": { "$set": { "room": name } }, "multi": true }
+        };
+        let statements = names.take_renamed().into_iter().map(rename).collect();
+        fence::update(&self.db, &self.lease, MEMBERS, statements).await.map(drop)
+    }
+
+    /// Sets `read` in the messages up to each reader's cursor.
+    pub(super) async fn mark_read(
+        &self,
+        writes: &[Write],
+        names: &mut Directory,
+    ) -> Result<(), StoreError> {
+        let cursors = writes.iter().filter_map(|write| match write {
+            Write::Mark(cursor) if cursor.read > names.marked(cursor) => Some(*cursor),
+            _ => None,
+        });
+        let cursors: Vec<Cursor> = cursors.collect();
+        let since = self.since.load(Ordering::Relaxed);
+        let mut statements = Vec::new();
+        let mut messages = 0;
+        for cursor in &cursors {
+            let Some(writer) = names.other(cursor.conversation, cursor.user) else { continue };
+            let writer = writer.to_string();
+            let mut from = names.marked(cursor);
+            while from < cursor.read {
+                let to = cursor.read.min(from + MARKED);
+                if messages + to - from > MARKED {
+                    let full = std::mem::take(&mut statements);
+                    fence::update(&self.db, &self.lease, MESSAGES, full).await?;
+                    messages = 0;
+                }
+                let key = |seq| messages::key(cursor.conversation, seq);
+                let mut unread = doc! {
+                    "_id": { "$gt": key(from), "$lte": key(to) },
+                    "from_id": &writer, "read": false,
+                };
+                if since > 0 {
+                    unread.insert(WRITTEN, doc! { "$gte": int(since) });
+                }
+                let read = doc! { "$set": { "read": true } };
+                statements.push(doc! { "q": unread, "u": read, "multi": true });
+                (messages, from) = (messages + to - from, to);
+            }
+        }
+        fence::update(&self.db, &self.lease, MESSAGES, statements).await?;
+        cursors.iter().for_each(|cursor| names.set_marked(cursor));
+        Ok(())
+    }
+
+    /// The small state in the database, in table order.
+    pub(super) async fn load(&self) -> Result<Vec<Write>, StoreError> {
+        let _quiet = self.names.lock().await;
+        load(&self.db, self.since.load(Ordering::Relaxed)).await
+    }
+}
+
+/// Matches documents that no entry after this one has changed.
+pub(super) fn no_later_than(entry: u64) -> Document {
+    doc! { "entry": { "$lte": int(entry) } }
+}
+
+/// The rows of the small state, in table order, from documents written since `since`: older ones
+/// are not valid.
+pub(super) async fn load(db: &Db, since: u64) -> Result<Vec<Write>, StoreError> {
+    let mut all = Vec::new();
+    for collection in SMALL {
+        let mut rows = BTreeMap::new();
+        for document in db.find(collection, doc! {}).await? {
+            if fence::written(&document) < since {
+                continue;
+            }
+            let write = documents::write_of(collection, &document)?;
+            for row in stored::rows(0, &write) {
+                rows.insert(row.key, write.clone());
+            }
+        }
+        all.extend(rows.into_values());
+    }
+    Ok(all)
+}
+
+/// The last of several small-state rows with the same key, in table order.
+pub(super) fn newest<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<Row> {
+    let mut newest: BTreeMap<(Table, Bytes), Bytes> = BTreeMap::new();
+    for row in rows.filter(|row| is_small(row.table)) {
+        newest.insert((row.table, row.key.clone()), row.value.clone());
+    }
+    newest.into_iter().map(|((table, key), value)| Row { table, key, value }).collect()
+}
+
+/// The documents of all messages in rows of history, with names if they are known already.
+pub(super) fn messages_in<'a>(
+    rows: impl Iterator<Item = &'a Row>,
+    names: Option<&Directory>,
+) -> Result<Vec<Document>, StoreError> {
+    let mut all = Vec::new();
+    for row in rows.filter(|row| row.table == Table::History) {
+        let (runs, entry) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
+        let senders =
+            runs.iter().flat_map(|run| run.bodies.iter().map(|_| (run.conversation, run.sender)));
+        let documents = messages::documents(&runs, entry);
+        for (mut document, (conversation, sender)) in documents.into_iter().zip(senders) {
+            if let Some(names) = names {
+                messages::address(&mut document, conversation, sender, names);
+            }
+            all.push(document);
+        }
+    }
+    Ok(all)
+}
+
+fn messages_of(steps: &[Arc<StateChange>], names: &Directory) -> Result<Vec<Document>, StoreError> {
+    messages_in(steps.iter().flat_map(|step| &step.rows), Some(names))
+}
+
+fn hashes_of(steps: &[Arc<StateChange>]) -> Vec<Document> {
+    steps.iter().filter_map(|step| hash_document(&step.checkpoint)).collect()
+}
+
+/// The document with the hash after an entry.
+pub(super) fn hash_document(mark: &Checkpoint) -> Option<Document> {
+    let id = mark.applied?;
+    Some(doc! { "_id": int(id.index), "term": int(id.term), "hash": hex(&mark.hash) })
+}

@@ -1,0 +1,183 @@
+//! The lease on the database: its periodic renewal, the numbers of the owner's writes, and the
+//! first fatal error, which all parts of the store share.
+
+use super::db::Db;
+use super::fence;
+use super::fields::{NODE, int};
+use super::owner::ID;
+use mongodb::bson::{Document, doc};
+use rustchat_chat::limits::{STORE_LEASE, STORE_LEASE_RENEWAL};
+use rustchat_store::StoreError;
+use rustix::time::{ClockId, clock_gettime};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// The first fatal error of the store; cheap to clone.
+#[derive(Clone)]
+pub(super) struct FatalError {
+    first: Arc<watch::Sender<Option<StoreError>>>,
+}
+
+impl FatalError {
+    pub(super) fn new() -> Self {
+        Self { first: Arc::new(watch::Sender::new(None)) }
+    }
+
+    /// Records a fatal error, if it is the first, and returns it.
+    pub(super) fn note(&self, error: StoreError) -> StoreError {
+        self.first.send_if_modified(|first| {
+            let is_first = first.is_none();
+            if is_first {
+                tracing::error!(%error, "the store has stopped");
+                *first = Some(error.clone());
+            }
+            is_first
+        });
+        error
+    }
+
+    /// Returns the first error, if there was one.
+    pub(super) fn check(&self) -> Result<(), StoreError> {
+        self.first.borrow().clone().map_or(Ok(()), Err)
+    }
+
+    pub(super) async fn wait(&self) -> StoreError {
+        let mut seen = self.first.subscribe();
+        match seen.wait_for(Option::is_some).await {
+            Ok(first) => first.clone().unwrap_or_else(closed_error),
+            Err(_) => closed_error(),
+        }
+    }
+}
+
+fn closed_error() -> StoreError {
+    StoreError::Io(std::io::Error::other("the store is closed"))
+}
+
+/// The value of `beat` after a clean shutdown: higher than that of any late renewal.
+pub(super) const LAST_RENEWAL: u64 = 1 << 40;
+
+/// The lease of the process that owns the database.
+pub(super) struct Lease {
+    /// The epoch of this owner, which every write names.
+    pub(super) epoch: u64,
+    /// The number of the latest write.
+    latest: AtomicU64,
+    renewed: Mutex<BootTime>,
+}
+
+/// A time since boot. Unlike `Instant` it includes time spent in suspend, after which another
+/// process may own the data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct BootTime(Duration);
+
+#[cfg(target_os = "linux")]
+const CLOCK: ClockId = ClockId::Boottime;
+#[cfg(not(target_os = "linux"))]
+const CLOCK: ClockId = ClockId::Monotonic;
+
+impl BootTime {
+    pub(super) fn now() -> Self {
+        // Neither part is negative, because the clock starts at boot.
+        let now = clock_gettime(CLOCK);
+        let seconds = now.tv_sec.unsigned_abs();
+        let nanos = now.tv_nsec.unsigned_abs();
+        Self(Duration::from_secs(seconds) + Duration::from_nanos(nanos))
+    }
+
+    fn elapsed(self) -> Duration {
+        Self::now().0.saturating_sub(self.0)
+    }
+}
+
+impl Lease {
+    pub(super) const fn new(epoch: u64, renewed: BootTime) -> Self {
+        let latest = AtomicU64::new(fence::first_of(epoch));
+        Self { epoch, latest, renewed: Mutex::new(renewed) }
+    }
+
+    /// Returns the next write number, higher than all earlier ones.
+    pub(super) fn number(&self) -> u64 {
+        self.latest.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    /// Extends the lease: the database confirmed the ownership in answer to a command sent at
+    /// `asked`.
+    fn renew(&self, asked: BootTime) {
+        let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
+        *renewed = asked.max(*renewed);
+    }
+
+    /// Whether the lease is valid, so that no other process can have taken over yet.
+    pub(super) fn holds(&self) -> bool {
+        self.renewed.lock().unwrap_or_else(PoisonError::into_inner).elapsed() < STORE_LEASE
+    }
+
+    /// Sets fields of the node's document as its owner. Calls must not overlap: a write that
+    /// arrives after a later one has no effect.
+    ///
+    /// # Errors
+    /// `NotOurs` if another process has taken over.
+    pub(super) async fn write(&self, db: &Db, fields: Document) -> Result<(), StoreError> {
+        let asked = BootTime::now();
+        let own = doc! { "_id": ID, "epoch": int(self.epoch) };
+        let matched = fence::set(db, self, NODE, own, fields).await?;
+        self.renewed_by(db, matched, asked)
+    }
+
+    /// Renews the lease for the `count`th time and writes `hints` with it.
+    async fn request_renewal(
+        &self,
+        db: &Db,
+        count: u64,
+        hints: Document,
+    ) -> Result<(), StoreError> {
+        let asked = BootTime::now();
+        let own = doc! { "_id": ID, "epoch": int(self.epoch), "beat": { "$lte": int(count) } };
+        let mut fields = hints;
+        fields.insert("beat", int(count));
+        let statement = doc! { "q": own, "u": { "$set": fields } };
+        let matched = db.update(NODE, vec![statement]).await?.matched;
+        self.renewed_by(db, matched, asked)
+    }
+
+    fn renewed_by(&self, db: &Db, matched: u64, asked: BootTime) -> Result<(), StoreError> {
+        if matched == 0 {
+            return Err(taken_over(db.name()));
+        }
+        self.renew(asked);
+        Ok(())
+    }
+}
+
+/// The error for a process that no longer owns the data.
+pub(super) fn taken_over(name: &str) -> StoreError {
+    StoreError::NotOurs(format!(
+        "another rustchat process has taken database {name} over: only one may use it"
+    ))
+}
+
+/// Renews the lease until `closed`; `hints` returns fields to write with each renewal.
+pub(super) async fn renew_loop(
+    db: Arc<Db>,
+    lease: Arc<Lease>,
+    fatal: FatalError,
+    closed: CancellationToken,
+    hints: impl Fn() -> Document + Send,
+) {
+    let mut ticks = tokio::time::interval(STORE_LEASE_RENEWAL);
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    for count in 1.. {
+        tokio::select! {
+            () = closed.cancelled() => return,
+            _ = ticks.tick() => {}
+        }
+        if let Err(error) = lease.request_renewal(&db, count, hints()).await {
+            drop(fatal.note(error));
+            return;
+        }
+    }
+}

@@ -1,0 +1,319 @@
+//! Documents of messages, one for each, which people can read and query, and their conversion to
+//! and from runs.
+//!
+//! `_id` consists of the conversation and the seq, so a page of a conversation is a range of IDs.
+//! `entry`, `first`, `run_first` and `run_last` record the position in the log: the entry's index,
+//! the entry's first `seq` in the conversation, and the first and last send number of the run. With
+//! them every row of history can be rebuilt, byte for byte. In rooms, `from` is needed for that
+//! too: it is the sender's name as stored in the run.
+
+use super::documents::Directory;
+use super::fields::{self, FieldReader, date, hex, int};
+use bytes::Bytes;
+use mongodb::bson::{Bson, Document, doc};
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::note::Note;
+use rustchat_chat::write::{SentIndex, Write};
+use rustchat_store::StoreError;
+use rustchat_store::record::Row;
+use rustchat_wire::stored;
+use std::collections::BTreeMap;
+
+/// The documents of the messages that the log entry `entry` added to a conversation.
+pub(super) fn documents(runs: &[Run], entry: u64) -> Vec<Document> {
+    let first = runs.first().map_or(0, |run| run.first_seq);
+    let run_last = |run: &Run| (run.first_number + run.count()).saturating_sub(1);
+    let of_run = |run: &Run| {
+        let conversation = run.conversation.to_string();
+        let device = run.device.to_string();
+        let sender = run.sender.to_string();
+        let last = run_last(run);
+        let message = |(body, offset): (&Body, u64)| {
+            let mut document = doc! {
+                "_id": key(run.conversation, run.first_seq + offset),
+                "id": run.id(offset).to_string(),
+                "conversation": &conversation,
+                "seq": int(run.first_seq + offset),
+                "at": date(run.at_ms),
+                "from_id": &sender,
+            };
+            if !run.sender_name.is_empty() {
+                document.insert("from", &run.sender_name);
+            }
+            put_body(&mut document, body);
+            document.extend(doc! {
+                "device": &device,
+                "group": int(run.group.into()),
+                "number": int(run.first_number + offset),
+                "entry": int(entry),
+                "first": int(first),
+                "run_first": int(run.first_number),
+                "run_last": int(last),
+            });
+            document
+        };
+        run.bodies.iter().zip(0..).map(message).collect::<Vec<_>>()
+    };
+    runs.iter().flat_map(of_run).collect()
+}
+
+/// The `_id` of a message; sorts by conversation and seq.
+pub(super) fn key(conversation: ConversationId, seq: u64) -> String {
+    format!("{:016x}:{seq:020}", conversation.0)
+}
+
+/// Matches the `_id`s of the messages `from..=to`.
+pub(super) fn keys(conversation: ConversationId, (from, to): (u64, u64)) -> Document {
+    doc! { "$gte": key(conversation, from), "$lte": key(conversation, to) }
+}
+
+/// The fields that [`put_body`] writes.
+const BODY: [&str; 5] = ["text", "kind", "data", "note", "refers_to"];
+
+/// Stores text as text, also that of edits and reactions, and any other body as its kind and
+/// hexadecimal digits. For people, notes are added as text.
+pub(super) fn put_body(document: &mut Document, body: &Body) {
+    match std::str::from_utf8(&body.data) {
+        Ok(text) if body.kind == KIND_TEXT => {
+            document.insert("text", text);
+        }
+        Ok(text) if matches!(body.kind, KIND_EDIT | KIND_REACTION) => {
+            document.insert("kind", int(body.kind.into()));
+            document.insert("text", text);
+        }
+        _ => {
+            document.insert("kind", int(body.kind.into()));
+            document.insert("data", hex(&body.data));
+            if let Some(note) = Note::of(body) {
+                document.insert("note", note.to_string());
+            }
+        }
+    }
+    if let Some(id) = body.refers_to {
+        document.insert("refers_to", id.to_string());
+    }
+}
+
+/// The update that gives a message this body instead of its own.
+pub(super) fn new_body(body: &Body) -> Document {
+    let mut fields = Document::new();
+    put_body(&mut fields, body);
+    let others = BODY.into_iter().filter(|field| !fields.contains_key(field));
+    let others: Document = others.map(|field| (field.to_owned(), Bson::from(""))).collect();
+    doc! { "$set": fields, "$unset": others }
+}
+
+/// Adds fields for people's queries: in a direct conversation the sender, the recipient and whether
+/// the message was read; in a room the room's name.
+pub(super) fn address(
+    document: &mut Document,
+    conversation: ConversationId,
+    sender: UserId,
+    names: &Directory,
+) {
+    document.extend(match names.other(conversation, sender) {
+        Some(to) => doc! { "from": names.name(sender), "read": false, "to": names.name(to) },
+        None => doc! { "room": names.room(conversation) },
+    });
+}
+
+/// The sender's name in the run. Runs of direct conversations, whose documents have a recipient,
+/// have none.
+fn sender_name(read: &FieldReader<'_>) -> Result<String, StoreError> {
+    if read.has("to") || !read.has("from") {
+        return Ok(String::new());
+    }
+    read.text("from").map(ToOwned::to_owned)
+}
+
+/// The position of a message in the log and in its conversation.
+pub(super) struct MessagePosition {
+    /// Index of its log entry.
+    pub entry: u64,
+    pub conversation: ConversationId,
+    pub seq: u64,
+    /// The entry's first seq in this conversation.
+    pub first: u64,
+    pub sender: UserId,
+}
+
+const fn reading(document: &Document) -> FieldReader<'_> {
+    FieldReader { collection: fields::MESSAGES, document }
+}
+
+/// Reads the position of a message.
+pub(super) fn place(document: &Document) -> Result<MessagePosition, StoreError> {
+    let read = reading(document);
+    Ok(MessagePosition {
+        entry: read.number("entry")?,
+        conversation: read.id("conversation", ConversationId::parse)?,
+        seq: read.number("seq")?,
+        first: read.number("first")?,
+        sender: read.id("from_id", UserId::parse)?,
+    })
+}
+
+/// The row of the send index that covers a message.
+pub(super) fn sent_index(document: &Document) -> Result<SentIndex, StoreError> {
+    let read = reading(document);
+    let id = read.id("id", MessageId::parse)?;
+    let seq = read.number("seq")?;
+    let first_number = read.number("run_first")?;
+    let offset = id.number.checked_sub(first_number).ok_or_else(|| read.bad("run_first"))?;
+    Ok(SentIndex {
+        device: id.device,
+        group: id.group,
+        first_number,
+        last_number: read.number("run_last")?,
+        conversation: read.id("conversation", ConversationId::parse)?,
+        first_seq: seq.checked_sub(offset).ok_or_else(|| read.bad("seq"))?,
+        at_ms: read.date("at")?,
+    })
+}
+
+/// Reads a body from the fields that [`put_body`] writes.
+pub(super) fn body(read: &FieldReader<'_>) -> Result<Body, StoreError> {
+    let kind = if read.has("kind") { read.small("kind")? } else { KIND_TEXT };
+    let data = match read.document.get_str("text") {
+        Ok(text) => Bytes::copy_from_slice(text.as_bytes()),
+        Err(_) => read.id("data", fields::unhex).map(Bytes::from)?,
+    };
+    let refers_to = match read.document.contains_key("refers_to") {
+        true => Some(read.id("refers_to", MessageId::parse)?),
+        false => None,
+    };
+    Ok(Body { kind, data, refers_to })
+}
+
+/// Rebuilds the runs of one entry in one conversation from all their messages, which must be in seq
+/// order.
+///
+/// # Errors
+/// `Corrupt` if a field cannot be read or a message is missing.
+pub(super) fn runs(documents: &[Document]) -> Result<Vec<Run>, StoreError> {
+    let mut runs: Vec<Run> = Vec::new();
+    for document in documents {
+        let read = reading(document);
+        let id = read.id("id", MessageId::parse)?;
+        let place = place(document)?;
+        let body = body(&read)?;
+        let next = runs.last().map_or(place.first, |run| run.last_seq() + 1);
+        if place.seq != next {
+            return Err(read.bad("predecessor"));
+        }
+        match runs.last_mut() {
+            Some(run) if continues(run, &id, read.number("run_first")?) => run.bodies.push(body),
+            _ => runs.push(new_run(&read, &place, &id, body)?),
+        }
+    }
+    Ok(runs)
+}
+
+/// A run that begins with this message.
+fn new_run(
+    read: &FieldReader<'_>,
+    place: &MessagePosition,
+    id: &MessageId,
+    body: Body,
+) -> Result<Run, StoreError> {
+    Ok(Run {
+        conversation: place.conversation,
+        first_seq: place.seq,
+        at_ms: read.date("at")?,
+        sender: place.sender,
+        sender_name: sender_name(read)?,
+        origin: id.origin,
+        device: id.device,
+        group: id.group,
+        first_number: id.number,
+        bodies: vec![body],
+    })
+}
+
+/// A message as a run of its own.
+pub(super) fn alone(document: &Document) -> Result<Run, StoreError> {
+    let read = reading(document);
+    new_run(&read, &place(document)?, &read.id("id", MessageId::parse)?, body(&read)?)
+}
+
+fn continues(run: &Run, id: &MessageId, run_first: u64) -> bool {
+    (run.device, run.group, run.first_number) == (id.device, id.group, run_first)
+        && id.number == run.first_number + run.count()
+}
+
+/// The rows of one entry in one conversation, in export order.
+///
+/// # Errors
+/// As [`runs`].
+pub(super) fn rows(documents: &[Document], entry: u64) -> Result<Vec<Row>, StoreError> {
+    let runs = runs(documents)?;
+    let Some(conversation) = runs.first().map(|run| run.conversation) else { return Ok(vec![]) };
+    let index = |run: &Run| stored::rows(entry, &Write::SentIndex(SentIndex::of(run)));
+    let indexes: Vec<Row> = runs.iter().flat_map(index).collect();
+    let mut rows = stored::rows(entry, &Write::History { conversation, runs });
+    rows.extend(indexes);
+    Ok(rows)
+}
+
+/// Groups the messages of one entry by conversation, in seq order.
+pub(super) fn by_conversation(
+    documents: Vec<Document>,
+) -> Result<BTreeMap<ConversationId, Vec<Document>>, StoreError> {
+    let mut places = Vec::with_capacity(documents.len());
+    for document in documents {
+        let place = place(&document)?;
+        places.push((place.conversation, place.seq, document));
+    }
+    places.sort_by_key(|(conversation, seq, _)| (*conversation, *seq));
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (conversation, _, document) in places {
+        all.entry(conversation).or_default().push(document);
+    }
+    Ok(all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::scripts;
+    use rustchat_chat::state::State;
+    use rustchat_store::record::Table;
+
+    #[test]
+    fn every_row_of_history_comes_back_from_its_documents() {
+        scripts::seeds(200, |rng| {
+            let mut state = State::default();
+            for (entry, (at_ms, commands)) in (1..).zip(scripts::log(rng, 40)) {
+                let applied = state.apply(at_ms, &commands);
+                let rows = |wanted: &dyn Fn(&Row) -> bool| {
+                    let rows = applied.writes.iter().flat_map(|w| stored::rows(entry, w));
+                    let mut rows: Vec<Row> = rows.filter(|row| wanted(row)).collect();
+                    rows.sort_by(|a, b| (a.table, &a.key).cmp(&(b.table, &b.key)));
+                    rows
+                };
+                let of_messages = |row: &Row| match row.table {
+                    Table::History | Table::SentIndex => true,
+                    Table::HistoryIndex => {
+                        stored::parse_history_index_key(&row.key).unwrap().1.link().is_none()
+                    }
+                    _ => false,
+                };
+                let expected = rows(&of_messages);
+                let mut made = Vec::new();
+                for write in &applied.writes {
+                    if let Write::History { runs, .. } = write {
+                        let documents = documents(runs, entry);
+                        for document in &documents {
+                            let found = sent_index(document).unwrap();
+                            assert!(applied.writes.contains(&Write::SentIndex(found)));
+                        }
+                        made.extend(self::rows(&documents, entry).unwrap());
+                    }
+                }
+                made.sort_by(|a, b| (a.table, &a.key).cmp(&(b.table, &b.key)));
+                assert_eq!(made, expected);
+            }
+        });
+    }
+}

@@ -1,0 +1,164 @@
+//! Carries out deletions on copies of rows. Each row is read, decoded and encoded once, however
+//! many of its messages are deleted.
+
+use super::known::{KnownDeletions, PORTION, places, positions};
+use super::{Change, ChangeKind, Cleared, Lookup, clear_exported, of_kind};
+use crate::history_row::HistoryRow;
+use crate::record::{Row, Table};
+use crate::tables::unreadable;
+use crate::{Position, Store, StoreError};
+use bytes::Bytes;
+use rustchat_chat::ids::{DeviceId, Group, MessageId};
+use rustchat_wire::stored;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Copies of new and stored rows, on which deletions are carried out.
+pub(super) struct Draft<'a> {
+    store: &'a dyn Store,
+    deletions: KnownDeletions,
+    /// The first messages of the rows of history that are done, and the rows that have changed.
+    done: BTreeSet<Position>,
+    cleared: Vec<Cleared>,
+    /// Values of exports by key.
+    exports: BTreeMap<Bytes, Bytes>,
+    /// Deleted messages, and the log entries whose exports may have them.
+    deleted: BTreeSet<(DeviceId, Group, u64)>,
+    entries: BTreeSet<u64>,
+    /// Deleted messages that may have been written for rooms of other clusters. They were exported
+    /// by an earlier entry than the one that added them to the room.
+    written: BTreeSet<MessageId>,
+}
+
+impl<'a> Draft<'a> {
+    /// `earlier` are deletions that the store has carried out.
+    pub(super) fn new(store: &'a dyn Store, earlier: KnownDeletions) -> Self {
+        Self {
+            store,
+            deletions: earlier,
+            done: BTreeSet::new(),
+            cleared: Vec::new(),
+            exports: BTreeMap::new(),
+            deleted: BTreeSet::new(),
+            entries: BTreeSet::new(),
+            written: BTreeSet::new(),
+        }
+    }
+
+    /// Deletes messages and their edits, in the `new` rows and in the store. The store may have the
+    /// edits without the message.
+    pub(super) async fn delete(
+        &mut self,
+        changes: &[Change],
+        new: &[Row],
+    ) -> Result<(), StoreError> {
+        self.written.extend(of_kind(changes, ChangeKind::Deleted).map(|one| one.id));
+        // The edits before an earlier deletion have no text any more.
+        let mut cleared_upto = BTreeMap::new();
+        for one in of_kind(changes, ChangeKind::Deletion) {
+            let earlier = self.deletions.last(one.message, one.conversation, one.sender);
+            let upto = cleared_upto.entry((one.message, one.conversation)).or_insert(earlier);
+            *upto = earlier.min(*upto);
+        }
+        self.deletions.add(changes);
+        let cuts: BTreeMap<_, _> =
+            changes.iter().map(|one| (one.conversation, one.removed_upto)).collect();
+        for row in new {
+            if row.table == Table::Exports {
+                self.exports.insert(row.key.clone(), row.value.clone());
+            } else if row.table == Table::History {
+                let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
+                if let Some(removed_upto) = cuts.get(&conversation) {
+                    self.clear(row.value.clone(), *removed_upto)?;
+                }
+            }
+        }
+        if cleared_upto.is_empty() {
+            return Ok(());
+        }
+        let messages = cleared_upto.keys().map(|(message, _)| *message).collect();
+        let mut found = self.store.look_up(Lookup::Messages(messages)).await?;
+        found.extend(self.store.look_up(Lookup::EditsAfter(places(&cleared_upto))).await?);
+        for portion in positions(found).chunks(PORTION) {
+            for value in self.store.outlines(portion).await? {
+                self.clear(value, u64::MAX)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn clear(&mut self, value: Bytes, removed_upto: u64) -> Result<(), StoreError> {
+        let mut row = HistoryRow::decode(value)?;
+        if !self.done.insert((row.conversation, row.first)) {
+            return Ok(());
+        }
+        let index = row.index;
+        // The exports are cleared even if the message had no content: a snapshot may have read its
+        // export before the deletion.
+        let note = |id: MessageId, in_room: bool| {
+            self.entries.insert(index);
+            self.deleted.insert((id.device, id.group, id.number));
+            self.written.extend(in_room.then_some(id));
+        };
+        self.cleared.extend(self.deletions.clear(&mut row, removed_upto, note));
+        Ok(())
+    }
+
+    /// Removes the content of messages from the exports of their log entry.
+    pub(super) fn clear_exports(&mut self, index: u64, ids: &[MessageId]) {
+        self.entries.insert(index);
+        // Notes stay: the other cluster may still need the room's topic.
+        let sent = ids.iter().filter(|id| id.group == 0);
+        self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
+    }
+
+    /// Removes the content of messages for rooms of other clusters from the exports to those
+    /// clusters.
+    pub(super) fn clear_written(&mut self, ids: &[MessageId]) {
+        self.written.extend(ids);
+    }
+
+    /// Loads the stored exports that may have deleted messages.
+    async fn load_exports(&mut self) -> Result<(), StoreError> {
+        let applied = self.store.checkpoint().applied.map_or(0, |id| id.index);
+        let entries: Vec<u64> = self.entries.range(..=applied).copied().collect();
+        if !entries.is_empty() {
+            for row in self.store.exports_of(&entries).await? {
+                self.exports.entry(row.key).or_insert(row.value);
+            }
+        }
+        if self.written.is_empty() {
+            return Ok(());
+        }
+        let ids: Vec<MessageId> = self.written.iter().copied().collect();
+        let sent = ids.iter().filter(|id| id.group == 0);
+        self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
+        let places = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
+        let places: BTreeSet<_> =
+            places.filter_map(|place| Some((place.conversation.link()?, place.seq))).collect();
+        for (link, position) in places {
+            for (first, value) in self.store.exports(link, position, 1).await? {
+                self.exports.entry(stored::exports_key(link, first)).or_insert(value);
+            }
+        }
+        Ok(())
+    }
+
+    /// The rows that change, new and stored ones.
+    pub(super) async fn finish(mut self) -> Result<Vec<Cleared>, StoreError> {
+        self.load_exports().await?;
+        let mut all = self.cleared;
+        for (key, value) in self.exports {
+            let (_, first) = stored::parse_exports_key(&key).map_err(unreadable)?;
+            let (before, mut items) = stored::decode_exports(value).map_err(unreadable)?;
+            let is_deleted =
+                |device, group, number| self.deleted.contains(&(device, group, number));
+            let changed = clear_exported(before, &mut items, is_deleted);
+            if !changed.is_empty() {
+                let value = stored::encode_exports(&before, &items);
+                let places = changed.into_iter().map(|offset| first + offset).collect();
+                all.push(Cleared { row: Row { table: Table::Exports, key, value }, places });
+            }
+        }
+        Ok(all)
+    }
+}

@@ -1,0 +1,147 @@
+//! A set of deletions, and the rule by which they remove content from a row.
+
+use super::{Change, ChangeKind, Cleared, Lookup, changes, of_kind};
+use crate::history_row::HistoryRow;
+use crate::record::{Row, Table};
+use crate::{EditPlace, Position, Store, StoreError};
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::message::{Body, KIND_EDIT};
+use rustchat_wire::stored;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Messages whose rows are in memory at a time.
+pub(super) const PORTION: usize = 256;
+
+/// The message that a body is an edit of.
+pub(super) fn edited(body: &Body) -> Option<MessageId> {
+    body.refers_to.filter(|_| body.kind == KIND_EDIT)
+}
+
+/// The positions of these places, ascending.
+pub(super) fn positions(places: Vec<EditPlace>) -> Vec<Position> {
+    let all = places.into_iter().map(|place| (place.conversation, place.seq));
+    all.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// By message, the last deletion by each sender in each conversation.
+#[derive(Default)]
+pub(super) struct KnownDeletions(BTreeMap<MessageId, Vec<Change>>);
+
+impl KnownDeletions {
+    /// For each change of a new entry, the last stored deletion that applies to it.
+    pub(super) async fn before(store: &dyn Store, new: &[Change]) -> Result<Self, StoreError> {
+        let mut first_seqs = BTreeMap::new();
+        let mut wanted = BTreeMap::new();
+        for change in new.iter().filter(|change| change.kind != ChangeKind::Deleted) {
+            let first_seq = *first_seqs.entry(change.conversation).or_insert(change.seq);
+            wanted.insert((change.message, change.conversation), first_seq);
+        }
+        let mut known = Self::default();
+        while !wanted.is_empty() {
+            let mut found = store.look_up(Lookup::DeletionBefore(places(&wanted))).await?;
+            found.retain(|one| Some(&one.seq) < wanted.get(&(one.message, one.conversation)));
+            found.sort_unstable_by_key(|one| one.seq);
+            let last = found.iter().map(|one| ((one.message, one.conversation), one.seq));
+            let last: BTreeMap<_, _> = last.collect();
+            known.read(store, places(&last)).await?;
+            // Version 0.1.0 accepted deletions from anybody, so one may hide an earlier valid one.
+            wanted.clear();
+            for change in new {
+                let key = (change.message, change.conversation);
+                if known.last(change.message, change.conversation, change.sender) == 0 {
+                    wanted.extend(last.get(&key).map(|seq| (key, *seq)));
+                }
+            }
+        }
+        Ok(known)
+    }
+
+    /// Adds the stored deletions at these places. Those of a snapshot count once it is installed.
+    pub(super) async fn read(
+        &mut self,
+        store: &dyn Store,
+        places: Vec<EditPlace>,
+    ) -> Result<(), StoreError> {
+        for portion in positions(places).chunks(PORTION) {
+            let values = store.outlines(portion).await?;
+            let applied = store.checkpoint().applied.map_or(0, |id| id.index);
+            for value in values {
+                let row = HistoryRow::decode(value)?;
+                if row.index <= applied {
+                    let mut found = changes(&row.runs);
+                    found.retain(|one| portion.binary_search(&(one.conversation, one.seq)).is_ok());
+                    self.add(&found);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn add(&mut self, changes: &[Change]) {
+        for new in of_kind(changes, ChangeKind::Deletion) {
+            let known = self.0.entry(new.message).or_default();
+            let mut all = known.iter_mut();
+            match all.find(|one| one.conversation == new.conversation && one.sender == new.sender) {
+                Some(one) if one.seq < new.seq => *one = *new,
+                Some(_) => {}
+                None => known.push(*new),
+            }
+        }
+    }
+
+    /// The seq of the last deletion of a message that applies to what `author` wrote in this
+    /// conversation; 0 if there is none.
+    pub(super) fn last(
+        &self,
+        message: MessageId,
+        conversation: ConversationId,
+        author: UserId,
+    ) -> u64 {
+        let all = self.0.get(&message).into_iter().flatten();
+        all.filter(|one| one.may_delete(conversation, author)).map(|one| one.seq).max().unwrap_or(0)
+    }
+
+    /// Removes the content of a row's deleted messages, and returns the row if it changes. `note`
+    /// gets each of them, with content or not, and whether it is in a room.
+    ///
+    /// A deletion applies to its own entry and to earlier ones. It also applies to later edits,
+    /// unless retention has cut it off, at `removed_upto`: only some servers still have it then. The
+    /// commit of an edit decides that once, so `u64::MAX` is right for rows that a store has written.
+    pub(super) fn clear(
+        &self,
+        row: &mut HistoryRow,
+        removed_upto: u64,
+        mut note: impl FnMut(MessageId, bool),
+    ) -> Option<Cleared> {
+        let mut places = BTreeSet::new();
+        for run in &mut row.runs {
+            let first = run.id(0);
+            let author = run.sender;
+            let in_room = !run.sender_name.is_empty();
+            let last = |message| self.last(message, row.conversation, author);
+            for (body, offset) in run.bodies.iter_mut().zip(0..) {
+                let id = MessageId { number: first.number + offset, ..first };
+                let of_edited = edited(body).map_or(0, last);
+                if last(id).max(of_edited) < row.first && of_edited <= removed_upto {
+                    continue;
+                }
+                note(id, in_room);
+                if body.has_content() {
+                    *body = body.deleted();
+                    places.insert(run.first_seq + offset);
+                }
+            }
+        }
+        if places.is_empty() {
+            return None;
+        }
+        let key = stored::history_key(row.conversation, row.first);
+        let value = stored::encode_runs(&row.runs, row.index);
+        Some(Cleared { row: Row { table: Table::History, key, value }, places })
+    }
+}
+
+pub(super) fn places(seqs: &BTreeMap<(MessageId, ConversationId), u64>) -> Vec<EditPlace> {
+    let all = seqs.iter();
+    all.map(|(&(message, conversation), &seq)| EditPlace { message, conversation, seq }).collect()
+}

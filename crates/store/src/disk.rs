@@ -1,0 +1,193 @@
+//! Monitors free disk space. New messages are refused while some space is left, so that the log,
+//! votes and tables can still be written.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+/// Bounds of the reserve, in bytes; between them it is a twentieth of the disk. The minimum covers
+/// what is still written while messages are refused: the log until its next purge, the tables'
+/// journal, and tables being merged. More than the maximum is never needed.
+const RESERVE: (u64, u64) = (64 << 20, 1 << 30);
+/// The reserve is at most this fraction (a quarter) of the disk, so that small disks stay usable.
+const SMALL: u64 = 4;
+/// With more free space than this many reserves, the disk is checked less often.
+const PLENTY: u64 = 4;
+/// Check intervals with plenty of free space and with little.
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(20));
+
+/// Size and free space of a disk, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Disk {
+    /// Available to this user.
+    pub free: u64,
+    pub total: u64,
+}
+
+/// What may still be written to a disk. The numbers are part of the protocol between servers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DiskRoom {
+    #[default]
+    Enough = 1,
+    /// No new messages: the remaining space is reserved for what keeps the cluster running.
+    Reserve = 2,
+    /// The reserve is nearly used up: only writes that cannot wait.
+    Spent = 3,
+}
+
+impl DiskRoom {
+    /// Decodes another server's value; unknown numbers count as `Enough`.
+    #[must_use]
+    pub const fn of_number(number: u32) -> Self {
+        match number {
+            2 => Self::Reserve,
+            3 => Self::Spent,
+            _ => Self::Enough,
+        }
+    }
+}
+
+impl Disk {
+    /// Measures the disk that holds `path`; `None` if the system does not report it.
+    #[must_use]
+    pub fn of(path: &Path) -> Option<Self> {
+        let stat = rustix::fs::statvfs(path).ok()?;
+        Some(Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize })
+    }
+
+    /// Bytes that new messages must leave free.
+    #[must_use]
+    pub fn reserve(&self) -> u64 {
+        (self.total / 20).clamp(RESERVE.0, RESERVE.1).min(self.total / SMALL)
+    }
+
+    /// The current level, given the previous one. Returning to a better level takes an eighth of
+    /// the reserve more, so that the level does not flap.
+    #[must_use]
+    pub fn room(&self, before: DiskRoom) -> DiskRoom {
+        let reserve = self.reserve();
+        let margin = |past: DiskRoom, part: u64| if before >= past { reserve / part } else { 0 };
+        if self.free < reserve / 4 + margin(DiskRoom::Spent, 8) {
+            DiskRoom::Spent
+        } else if self.free < reserve + margin(DiskRoom::Reserve, 8) {
+            DiskRoom::Reserve
+        } else {
+            DiskRoom::Enough
+        }
+    }
+}
+
+/// Measures a disk periodically, in its own thread, so that a hanging disk blocks no other thread.
+pub(super) struct Gauge {
+    seen: Arc<SeenDisk>,
+    /// Dropping the sender stops the thread.
+    stop: Mutex<Option<(mpsc::SyncSender<()>, JoinHandle<()>)>>,
+}
+
+#[derive(Default)]
+struct SeenDisk {
+    free: AtomicU64,
+    total: AtomicU64,
+    room: AtomicU64,
+}
+
+impl Gauge {
+    /// Measures the disk that holds `path` until closed.
+    pub(super) fn start(path: &Path) -> std::io::Result<Self> {
+        let seen = Arc::new(SeenDisk::default());
+        seen.refresh(path);
+        let (stop, stopped) = mpsc::sync_channel(0);
+        let theirs = Arc::clone(&seen);
+        let path: PathBuf = path.to_owned();
+        let thread = std::thread::Builder::new().name("disk".to_owned()).spawn(move || {
+            let mut pause = Duration::ZERO;
+            while stopped.recv_timeout(pause) == Err(mpsc::RecvTimeoutError::Timeout) {
+                pause = theirs.refresh(&path);
+            }
+        })?;
+        Ok(Self { seen, stop: Mutex::new(Some((stop, thread))) })
+    }
+
+    /// The last measurement; does not block.
+    pub(super) fn disk(&self) -> Disk {
+        let read = |value: &AtomicU64| value.load(Ordering::Relaxed);
+        Disk { free: read(&self.seen.free), total: read(&self.seen.total) }
+    }
+
+    /// The last level; does not block.
+    pub(super) fn room(&self) -> DiskRoom {
+        DiskRoom::of_number(self.seen.room.load(Ordering::Relaxed) as u32)
+    }
+
+    pub(super) fn close(&self) {
+        if let Some((stop, thread)) =
+            self.stop.lock().unwrap_or_else(PoisonError::into_inner).take()
+        {
+            drop(stop);
+            drop(thread.join());
+        }
+    }
+}
+
+impl Drop for Gauge {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+impl SeenDisk {
+    /// Measures once and returns the time until the next measurement.
+    fn refresh(&self, path: &Path) -> Duration {
+        let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else {
+            return POLL_INTERVAL.0;
+        };
+        let before = DiskRoom::of_number(self.room.load(Ordering::Relaxed) as u32);
+        self.free.store(disk.free, Ordering::Relaxed);
+        self.total.store(disk.total, Ordering::Relaxed);
+        self.room.store(disk.room(before) as u64, Ordering::Relaxed);
+        if disk.free > PLENTY * disk.reserve() { POLL_INTERVAL.0 } else { POLL_INTERVAL.1 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1 << 20;
+
+    #[test]
+    fn the_reserve_has_sane_bounds() {
+        let reserve = |total| Disk { free: 0, total: total * MIB }.reserve() / MIB;
+        assert_eq!([24, 100, 1000, 10_240, 1 << 20].map(reserve), [6, 25, 64, 512, 1024]);
+    }
+
+    #[test]
+    fn room_comes_back_only_with_a_margin() {
+        let room = |free, before| Disk { free: free * MIB, total: 1000 * MIB }.room(before);
+        let enough = DiskRoom::Enough;
+        let reserve = DiskRoom::Reserve;
+        let spent = DiskRoom::Spent;
+        assert_eq!(
+            [64, 63, 16, 15].map(|free| room(free, enough)),
+            [enough, reserve, reserve, spent]
+        );
+        assert_eq!([71, 72].map(|free| room(free, reserve)), [reserve, enough]);
+        assert_eq!(
+            [23, 24, 71, 72].map(|free| room(free, spent)),
+            [spent, reserve, reserve, enough]
+        );
+    }
+
+    #[test]
+    fn a_disk_is_measured_until_the_gauge_is_closed() {
+        let temp = tempfile::tempdir().unwrap();
+        let gauge = Gauge::start(temp.path()).unwrap();
+        let disk = gauge.disk();
+        assert!(disk.total > 0 && disk.free <= disk.total);
+        assert_eq!(gauge.room(), disk.room(DiskRoom::Enough));
+        gauge.close();
+        gauge.close();
+    }
+}

@@ -1,0 +1,190 @@
+//! Finds the last edit and the reactions of a message. Each has a seq of its own in the history, but
+//! people look for the message that it changes.
+
+use super::tables::unreadable;
+use super::{Lookup, Store, StoreError, clear_deleted};
+use bytes::Bytes;
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::limits;
+use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::shards::Slots;
+use rustchat_wire::history_filter::Probe;
+use rustchat_wire::stored;
+use std::collections::BTreeSet;
+
+/// Reactions whose seqs are this close are read together.
+const NEARBY: u64 = 64;
+
+/// The position of an edit or a deletion in the history. One that was written for a room of another
+/// cluster is in the exports: then `conversation` represents that cluster, and `seq` is the export's
+/// position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EditPlace {
+    /// The message that is edited, deleted, or written for that room.
+    pub message: MessageId,
+    pub conversation: ConversationId,
+    pub seq: u64,
+}
+
+/// Replaces the results of [`Store::find`] with the messages' last texts, and drops those that then
+/// no longer match. An edit is replaced with its message, which may have an earlier seq than all
+/// other results.
+///
+/// # Errors
+/// The store cannot be read.
+pub async fn with_last_texts(
+    store: &dyn Store,
+    found: Vec<Run>,
+    probe: &Probe,
+) -> Result<Vec<Run>, StoreError> {
+    let ids: BTreeSet<MessageId> = found.iter().map(subject).collect();
+    let ids: Vec<MessageId> = ids.into_iter().collect();
+    let mut edits = if ids.is_empty() { Vec::new() } else { store.edits(&ids).await? };
+    edits.retain(|edit| edit.conversation.link().is_none());
+    let edited: BTreeSet<MessageId> = edits.iter().map(|edit| edit.message).collect();
+    let mut all = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut space = String::new();
+    for run in found {
+        let id = subject(&run);
+        if !edited.contains(&id) {
+            // Drops edits that are not indexed: a client of version 0.1.0 may have sent any body
+            // with that kind.
+            all.extend(Some(run).filter(|run| !is_edit(run)));
+        } else if seen.insert(id) {
+            let edits = edits.iter().filter(|edit| edit.message == id);
+            let here = edits.filter(|edit| edit.conversation == run.conversation);
+            let seqs = here.map(|edit| edit.seq).collect();
+            let last = last_text(store, run, id, seqs).await?;
+            all.extend(last.into_iter().flat_map(|run| probe.matches(run, &mut space)));
+        }
+    }
+    Ok(all)
+}
+
+fn is_edit(run: &Run) -> bool {
+    run.bodies.iter().any(|body| body.kind == KIND_EDIT)
+}
+
+/// The message itself or, for an edit, the one that it changes.
+fn subject(run: &Run) -> MessageId {
+    let edited = run.bodies.first().filter(|_| is_edit(run)).and_then(|body| body.refers_to);
+    edited.unwrap_or(run.id(0))
+}
+
+/// A message with the text of its last edit. `found` is the message or one of its edits, and `seqs`
+/// are those of the edits. `None` if the message was deleted, or is not a text.
+async fn last_text(
+    store: &dyn Store,
+    found: Run,
+    id: MessageId,
+    seqs: Vec<u64>,
+) -> Result<Option<Run>, StoreError> {
+    let conversation = found.conversation;
+    let message = if is_edit(&found) {
+        let place = store.sent_index(id.device, id.group, id.number).await?;
+        let Some(place) = place.filter(|place| place.conversation == conversation) else {
+            return Ok(None);
+        };
+        let seq = place.first_seq + (id.number - place.first_number);
+        message_at(store, conversation, seq).await?
+    } else {
+        Some(found)
+    };
+    let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
+    let Some(mut message) = message.filter(is_text) else { return Ok(None) };
+    let edit = last_edit(store, &message, seqs).await?;
+    if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
+        body.data = edit.bodies.into_iter().next().map(|body| body.data).unwrap_or_default();
+    }
+    Ok(Some(message))
+}
+
+/// The last edit among these seqs that applies to the first message of a run, as a run of its own.
+///
+/// # Errors
+/// The store cannot be read.
+pub async fn last_edit(
+    store: &dyn Store,
+    message: &Run,
+    mut seqs: Vec<u64>,
+) -> Result<Option<Run>, StoreError> {
+    seqs.sort_unstable();
+    for seq in seqs.into_iter().rev() {
+        let edit = message_at(store, message.conversation, seq).await?;
+        // Skips deleted edits, and edits by other users, which version 0.1.0 did not refuse.
+        let applies = |edit: &Run| edit.sender == message.sender && subject(edit) == message.id(0);
+        if edit.as_ref().is_some_and(applies) {
+            return Ok(edit);
+        }
+    }
+    Ok(None)
+}
+
+/// The stored reactions to these messages with seqs of `from..=to`, in order, each as a run of its
+/// own. Of more than [`limits::PAGE_REACTIONS`], the newest.
+///
+/// # Errors
+/// The store cannot be read.
+pub async fn reactions(
+    store: &dyn Store,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+    messages: &[MessageId],
+) -> Result<Vec<Run>, StoreError> {
+    let places = store.look_up(Lookup::Reactions(messages.to_vec())).await?.into_iter();
+    let here = places.filter(|place| place.conversation == conversation).map(|place| place.seq);
+    let mut seqs: Vec<u64> = here.filter(|seq| (from..=to).contains(seq)).collect();
+    seqs.sort_unstable();
+    let mut seqs = seqs.split_at(seqs.len().saturating_sub(limits::PAGE_REACTIONS)).1;
+    let mut all = Vec::new();
+    while let Some((&first, later)) = seqs.split_first() {
+        let last = later.iter().copied().take_while(|seq| *seq < first + NEARBY).last();
+        let runs = stored_runs(store, conversation, (first, last.unwrap_or(first))).await?;
+        let read_upto = runs.last().map_or(first, Run::last_seq).max(first);
+        let (read, rest) = seqs.split_at(seqs.partition_point(|seq| *seq <= read_upto));
+        all.extend(read.iter().filter_map(|seq| alone(&runs, *seq)));
+        seqs = rest;
+    }
+    // Deleted reactions are tombstones, and version 0.1.0 accepted bodies of any length.
+    let is_reaction =
+        |body: &Body| body.kind == KIND_REACTION && body.data.len() <= limits::REACTION_BYTES;
+    all.retain(|run| run.bodies.iter().all(is_reaction));
+    Ok(all)
+}
+
+/// The message at a seq, as a run of its own.
+async fn message_at(
+    store: &dyn Store,
+    conversation: ConversationId,
+    seq: u64,
+) -> Result<Option<Run>, StoreError> {
+    Ok(alone(&stored_runs(store, conversation, (seq, seq)).await?, seq))
+}
+
+/// The runs of a page of [`Store::history`].
+async fn stored_runs(
+    store: &dyn Store,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+) -> Result<Vec<Run>, StoreError> {
+    let mut page = store.history(conversation, from, to, limits::PAGE_BYTES).await?;
+    if store.abandoned_write().is_some() {
+        let values = page.iter_mut().map(|(_, value)| value).collect();
+        clear_deleted(store, Slots::NONE, values).await?;
+    }
+    let mut runs = Vec::new();
+    for (_, value) in page {
+        runs.append(&mut stored::decode_runs(value).map_err(unreadable)?.0);
+    }
+    Ok(runs)
+}
+
+/// One message of these runs, as a run of its own. Its body is a copy: a slice would keep the whole
+/// value in memory.
+fn alone(runs: &[Run], seq: u64) -> Option<Run> {
+    let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq))?;
+    let mut alone = run.part(usize::try_from(seq - run.first_seq).ok()?, 1);
+    alone.bodies.iter_mut().for_each(|body| body.data = Bytes::copy_from_slice(&body.data));
+    Some(alone)
+}

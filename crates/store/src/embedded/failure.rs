@@ -1,0 +1,52 @@
+//! Remembers the first failed write. Nothing is written after it, and every caller gets that error.
+
+use crate::StoreError;
+use crate::files::with_path;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// Shared by everything that writes to one directory.
+#[derive(Debug)]
+pub(super) struct WriteFailure {
+    dir: PathBuf,
+    first: OnceLock<(ErrorKind, String)>,
+}
+
+impl WriteFailure {
+    pub(super) fn none(dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), first: OnceLock::new() }
+    }
+
+    pub(super) fn check(&self) -> Result<(), StoreError> {
+        self.first
+            .get()
+            .map_or(Ok(()), |(kind, text)| Err(StoreError::Io(io::Error::new(*kind, text.clone()))))
+    }
+
+    /// Records a failed write; returns the error of the first one.
+    pub(super) fn note(&self, error: io::Error) -> StoreError {
+        let error = with_path("write to", &self.dir, error);
+        self.first.get_or_init(|| (error.kind(), error.to_string()));
+        self.check().err().unwrap_or(StoreError::Io(error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_caller_gets_the_first_failure() {
+        let failure = WriteFailure::none(Path::new("/data"));
+        assert!(failure.check().is_ok());
+        let full = io::Error::from(ErrorKind::StorageFull);
+        let first = failure.note(full).to_string();
+        assert_eq!(first, "the disk is full: cannot write to /data: no storage space");
+        assert_eq!(
+            failure.note(io::Error::other("sending on a closed channel")).to_string(),
+            first
+        );
+        assert_eq!(failure.check().unwrap_err().to_string(), first);
+    }
+}

@@ -1,0 +1,31 @@
+//! Which cluster and node a store belongs to.
+
+use rustchat_chat::ids::ClusterId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Identity {
+    /// `None` until the cluster is initialized.
+    pub cluster: Option<ClusterId>,
+    /// The cluster's generation; a recovery raises it, and a restore starts at 1.
+    pub generation: u64,
+    /// The node ID in `nodes.conf`.
+    pub node_id: u32,
+    /// The server's Raft ID: node ID + 1000 · g, where g rises each time it rejoins with new data.
+    pub raft_id: u64,
+    /// Random, chosen when the store is created: distinguishes it from a copied or emptied one.
+    pub incarnation: [u8; 16],
+}
+
+impl Identity {
+    /// The identity of a new store.
+    #[must_use]
+    pub fn fresh(node_id: u32) -> Self {
+        Self {
+            cluster: None,
+            generation: 0,
+            node_id,
+            raft_id: u64::from(node_id),
+            incarnation: rand::random(),
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Finds what a snapshot deletes in the history and exports that its receiver has already.
+
+use super::deletions::{self, Change, ChangeKind, Cleared};
+use super::record::{Row, Table};
+use super::tables::unreadable;
+use super::{Store, StoreError, format};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::state::State;
+use rustchat_chat::write::Write;
+use rustchat_wire::stored;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// The deletions in a snapshot that is being received. Its own history has no deleted content.
+#[derive(Debug, Default)]
+pub struct Received(Mutex<Option<Vec<Change>>>);
+
+impl Received {
+    fn lock(&self) -> MutexGuard<'_, Option<Vec<Change>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins a snapshot, which has `all` of the history or adds to the earlier one.
+    pub fn begin(&self, all: bool) {
+        *self.lock() = (!all).then(Vec::new);
+    }
+
+    pub fn add(&self, changes: &[Change]) {
+        if let Some(known) = &mut *self.lock() {
+            known.extend(changes.iter().filter(|change| change.kind != ChangeKind::Edit));
+        }
+    }
+
+    /// Ends the snapshot, whose small state is not installed yet. Returns the rows that change.
+    /// Refuses a state of a newer format.
+    pub async fn finish(
+        &self,
+        store: &dyn Store,
+        state: &[Row],
+    ) -> Result<Vec<Cleared>, StoreError> {
+        format::check_rows(state)?;
+        let Some(changes) = self.lock().take() else { return Ok(Vec::new()) };
+        let removed = placed_and_cut(store, state).await?;
+        deletions::cleared_by_snapshot(store, &changes, &removed).await
+    }
+}
+
+/// Messages for rooms of other clusters that still wait for their seq in the store, but not in the
+/// new state, and that retention may have removed meanwhile. No history row would lead to their
+/// exports.
+async fn placed_and_cut(store: &dyn Store, state: &[Row]) -> Result<Vec<MessageId>, StoreError> {
+    let is_cut_copy = |row| {
+        matches!(stored::write_of(row), Ok(Write::Room(room))
+            if room.original.is_some() && room.space.removed_upto > 0)
+    };
+    let mut ids = Vec::new();
+    if !state.iter().filter(|row| row.table == Table::Rooms).any(is_cut_copy) {
+        return Ok(ids);
+    }
+    let mut old = State::default();
+    let mut new = State::default();
+    store.load().await?.into_iter().for_each(|write| old.load(write));
+    for row in state {
+        new.load(stored::write_of(row).map_err(unreadable)?);
+    }
+    for write in old.rows() {
+        let Write::Sent(sent) = write else { continue };
+        let origin = old.meta().cluster;
+        let device = sent.device;
+        let group = sent.group;
+        let is_placed = |number: &u64| {
+            let mut left = new.sent(device, group).into_iter().flat_map(|now| now.unplaced.iter());
+            !left.any(|one| (one.first_number..one.first_number + one.count).contains(number))
+        };
+        for one in sent.unplaced.iter().filter(|one| one.refusal.is_none()) {
+            if Some(new.removed_upto(one.room)) > old.last_seq(one.room) {
+                let numbers = (one.first_number..one.first_number + one.count).filter(is_placed);
+                ids.extend(numbers.map(|number| MessageId { origin, device, group, number }));
+            }
+        }
+    }
+    Ok(ids)
+}

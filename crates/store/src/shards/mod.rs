@@ -1,0 +1,92 @@
+//! Lets a store hold a part of the history: the rows that touch its slots, and the common rows,
+//! which every server stores. Outside its complete slots, a store may also have rows that a late
+//! write has restored with deleted content: see [`super::clear_deleted`].
+
+mod adoption;
+mod common;
+mod shedding;
+
+pub use adoption::Adoption;
+pub(super) use common::has_changes;
+pub use shedding::{Shed, shed};
+
+use super::history_row::{HistoryRow, seqs_of};
+use super::record::{Row, Table};
+use super::{Store, StoreError};
+use bytes::Bytes;
+use common::Exported;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::shards::Slots;
+use rustchat_chat::write::Write;
+use rustchat_wire::stored;
+use std::collections::BTreeSet;
+
+/// Leaves out the history of one log entry that is neither in these slots nor common.
+pub fn keep(kept: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) {
+    if kept == Slots::ALL {
+        return;
+    }
+    let exported = Exported::of_entry(writes);
+    let dropped = writes.iter().filter_map(|write| {
+        let Write::History { conversation, runs } = write else { return None };
+        let stays = kept.touches(*conversation, seqs_of(runs)) || exported.is_common(runs);
+        (!stays).then_some(*conversation)
+    });
+    let dropped: BTreeSet<ConversationId> = dropped.collect();
+    if dropped.is_empty() {
+        return;
+    }
+    writes.retain(|write| match write {
+        Write::History { conversation, .. } => !dropped.contains(conversation),
+        Write::SentIndex(sent) => !dropped.contains(&sent.conversation),
+        _ => true,
+    });
+    rows.retain(|row| conversation_of(row).is_none_or(|id| !dropped.contains(&id)));
+}
+
+/// The rows in a page of [`Store::export`] that touch these slots, in their order. `with_common`
+/// adds the common rows and the exports.
+///
+/// # Errors
+/// The store or a row cannot be read.
+pub async fn filter_page(
+    store: &dyn Store,
+    slots: Slots,
+    with_common: bool,
+    mut rows: Vec<Row>,
+) -> Result<Vec<Row>, StoreError> {
+    if !with_common {
+        rows.retain(|row| conversation_of(row).is_some_and(|id| id.link().is_none()));
+    }
+    if slots == Slots::ALL {
+        return Ok(rows);
+    }
+    let values = rows.iter().filter(|row| row.table == Table::History);
+    let values = values.map(|row| HistoryRow::decode(row.value.clone()));
+    let mut dropped = values.collect::<Result<Vec<_>, _>>()?;
+    dropped.retain(|row| !row.touches(slots));
+    if with_common {
+        let exported = Exported::of_stored(store, &dropped).await?;
+        dropped.retain(|row| !exported.is_common(&row.runs));
+    }
+    let keys: BTreeSet<_> = dropped.iter().flat_map(HistoryRow::keys).collect();
+    rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
+    Ok(rows)
+}
+
+/// The values of the history among these rows.
+pub fn history_values(rows: &mut [Row]) -> Vec<&mut Bytes> {
+    rows.iter_mut().filter(|row| row.table == Table::History).map(|row| &mut row.value).collect()
+}
+
+/// The conversation of a row of the history or its indexes.
+fn conversation_of(row: &Row) -> Option<ConversationId> {
+    Some(match row.table {
+        Table::History => stored::parse_history_key(&row.key).ok()?.0,
+        Table::HistoryIndex => stored::parse_history_index_key(&row.key).ok()?.1,
+        Table::SentIndex => {
+            stored::decode_sent_index(&row.key, row.value.clone()).ok()?.conversation
+        }
+        _ => return None,
+    })
+}

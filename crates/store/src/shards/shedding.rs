@@ -1,0 +1,72 @@
+//! Drops the rows of slots that a server no longer keeps.
+
+use super::common::Exported;
+use crate::history_row::HistoryRow;
+use crate::retention::Extent;
+use crate::{Removal, Store, StoreError, deletions};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::shards::{Slots, range_of, slot_of};
+use rustchat_wire::stored;
+
+/// Messages and bytes that are dropped at a time: edits and deletions wait meanwhile.
+const STEP_MESSAGES: u64 = 4096;
+const STEP_BYTES: usize = 512 << 10;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shed {
+    /// A snapshot, a backup or retention uses the history: try again later.
+    Pinned,
+    /// `bytes` of history were dropped. The next step begins at the seq `next`.
+    Step { next: u64, bytes: u64 },
+}
+
+/// Drops the first rows with seqs of `from..=to` that neither touch a kept slot nor are common. The
+/// state that has released their slots must be durable. A row that a late write has restored loses
+/// its deleted content first, since that may be all that makes it common.
+///
+/// # Errors
+/// The store failed.
+pub async fn shed(
+    store: &dyn Store,
+    conversation: ConversationId,
+    (from, to): (u64, u64),
+    kept: Slots,
+) -> Result<Shed, StoreError> {
+    let to = to.min(range_of(from).1);
+    if from > to || kept.contains(slot_of(conversation, from)) {
+        return Ok(Shed::Step { next: from.max(to.saturating_add(1)), bytes: 0 });
+    }
+    let Some(_removing) = store.upkeep().remove().await else { return Ok(Shed::Pinned) };
+    // Rows of later entries are kept: they belong to a snapshot, or are being committed.
+    let applied = store.checkpoint().applied.map_or(0, |id| id.index);
+    let mut page = store.history(conversation, from, to, 1).await?;
+    if let Some(&(first, _)) = page.first() {
+        let end = to.min(first.max(from).saturating_add(STEP_MESSAGES - 1));
+        page = store.history(conversation, from, end, STEP_BYTES).await?;
+    }
+    let sizes: Vec<u64> = page.iter().map(|(_, value)| value.len() as u64).collect();
+    let mut rows = HistoryRow::decode_all(page)?;
+    let mut cleared = deletions::clear_copies(store, &mut rows, u64::MAX).await?;
+    let exported = Exported::of_stored(store, &rows).await?;
+    let mut begin = rows.first().map_or(from, |row| row.first.min(from));
+    let end = rows.last().map_or(to, |row| row.last);
+    let mut spans = Vec::new();
+    let mut keys = Vec::new();
+    let mut bytes = 0;
+    for (row, size) in rows.iter().zip(sizes) {
+        if row.index > applied || row.touches(kept) || exported.is_common(&row.runs) {
+            spans.push((begin, row.first.saturating_sub(1)));
+            begin = row.last + 1;
+        } else {
+            let key = stored::history_key(conversation, row.first);
+            cleared.retain(|one| one.row.key != key);
+            keys.extend(row.keys());
+            bytes += size;
+        }
+    }
+    spans.push((begin, end));
+    spans.retain(|(first, last)| first <= last);
+    let extent = Extent::Spans { conversation, spans, applied };
+    store.remove(Removal { extent, keys, cleared }).await?;
+    Ok(Shed::Step { next: end.saturating_add(1), bytes })
+}

@@ -1,0 +1,31 @@
+//! Everything that unit tests and scenarios need besides the program itself: a MongoDB, connections
+//! that break, are slow or deliver writes late, a scripted server, slow disks, addresses, and
+//! hostile texts.
+
+#![expect(
+    clippy::unwrap_used,
+    clippy::panic,
+    reason = "a test fails by panicking, and says why on standard error"
+)]
+
+pub mod fuzz;
+pub mod hostile;
+#[cfg(feature = "mongodb")]
+pub mod late_proxy;
+pub mod long;
+pub mod mongod;
+#[cfg(feature = "mongodb")]
+pub mod scripted;
+pub mod signal;
+pub mod slow_fsync;
+pub mod subnet;
+pub mod tcp_proxy;
+pub mod terminal;
+pub mod wait;
+
+/// The root of the workspace.
+#[must_use]
+pub fn project() -> &'static std::path::Path {
+    let this_crate = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    this_crate.ancestors().nth(2).unwrap()
+}

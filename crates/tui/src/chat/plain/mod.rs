@@ -1,0 +1,150 @@
+//! The chat without a screen, for screen readers and dumb terminals: writes one line for each
+//! event, and reads lines. The commands are those of the screen.
+
+pub(super) mod lines;
+pub(super) mod printer;
+
+use super::display::{Change, Surface, copy, notify_methods, reload_settings, show_on_desktop};
+use super::effect_runner::EffectRunner;
+use super::memory::MemoryFile;
+use super::model::Model;
+use super::notify::{Notification, NotifyMethod, NotifyMethods};
+use super::settings::Reload;
+use super::update::Msg;
+use super::{LoopStep, TICK, client_messages, handle_batch, presence};
+use crate::terminal::ExitSignals;
+use anyhow::Context;
+use lines::Lines;
+use printer::Printer;
+use rustchat_chat::text::printable;
+use rustchat_client::{Client, ClientError, ClientEvent};
+use rustchat_os::clock::now_ms;
+use std::collections::VecDeque;
+use std::io::{self, Write};
+use tokio::sync::mpsc;
+use tokio::time::{MissedTickBehavior, interval};
+
+/// The output of plain mode, in place of a screen.
+struct PlainOutput {
+    /// Lines to be written.
+    lines: Vec<String>,
+    /// Control sequences to write before the lines: a bell, or a text to copy.
+    commands: String,
+    notify_methods: NotifyMethods,
+    reload: Option<Reload>,
+}
+
+/// Runs the chat until the user, a signal or a permanent failure ends it.
+///
+/// # Errors
+/// The terminal cannot be used.
+pub(super) async fn show(
+    client: &Client,
+    mut events: mpsc::Receiver<ClientEvent>,
+    model: &mut Model,
+    (file, reload): (Option<MemoryFile>, Option<Reload>),
+) -> anyhow::Result<Option<ClientError>> {
+    let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
+    let mut input = Lines::open().context("the terminal cannot be read")?;
+    let (runner, mut answers) = EffectRunner::new(client.clone(), file);
+    let lines = Vec::new();
+    let commands = String::new();
+    let mut output = PlainOutput { lines, commands, notify_methods: notify_methods(), reload };
+    let mut printer = Printer::default();
+    model.is_plain = true;
+    output.lines.push(format!("You are {}. /help lists the commands, /quit exits", model.name));
+    let mut changes = client.changes();
+    changes.mark_changed();
+    let mut people = client.presence();
+    let mut tick = interval(TICK);
+    tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut open = true;
+    let failed = loop {
+        let mut batch = VecDeque::from([Msg::Now(now_ms())]);
+        tokio::select! {
+            () = exit_signals.signal_while(model.is_composing) => break None,
+            typed = input.next(), if !model.is_composing => match typed {
+                Some(typed) => batch.push_back(printer.typed(model, typed)),
+                None => break None,
+            },
+            Some(msg) = answers.recv() => batch.push_back(msg),
+            Some(msg) = presence::next(&mut people) => batch.push_back(msg),
+            Ok(()) = changes.changed() => batch.push_back(Msg::Waiting(client.waiting())),
+            event = events.recv(), if open => {
+                open = event.is_some();
+                batch.extend(client_messages(client, event, &mut events));
+            }
+            _ = tick.tick() => {}
+        }
+        let next = handle_batch(model, batch, &runner, &mut output);
+        // The user's editor may have the terminal. A closed terminal ends the chat.
+        let is_there = model.is_composing || {
+            output.lines.extend(printer.lines(model));
+            input.resume().is_ok() && output.write().is_ok()
+        };
+        match next {
+            LoopStep::End(failed) => break failed,
+            _ if !is_there => break None,
+            LoopStep::Compose(text) => {
+                input.pause().await;
+                runner.compose(text);
+            }
+            // The terminal is not in raw mode, so Ctrl+Z works without our help.
+            LoopStep::Suspend | LoopStep::Continue => {}
+        }
+    };
+    input.pause().await;
+    runner.finish(answers, model.memory()).await;
+    Ok(failed)
+}
+
+impl PlainOutput {
+    fn write(&mut self) -> io::Result<()> {
+        if self.lines.is_empty() && self.commands.is_empty() {
+            return Ok(());
+        }
+        let mut out = io::stdout().lock();
+        out.write_all(std::mem::take(&mut self.commands).as_bytes())?;
+        for line in self.lines.drain(..) {
+            writeln!(out, "{}", printable(&line))?;
+        }
+        out.flush()
+    }
+}
+
+impl Surface for PlainOutput {
+    fn redraw(&mut self) {}
+
+    fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg> {
+        match change {
+            Change::Notify(notification) => {
+                self.lines.push(notification_line(&notification));
+                let via = &model.settings.notifications.via;
+                let is_away = !model.watched();
+                if is_away && via.contains(&NotifyMethod::Bell) {
+                    self.commands.push('\x07');
+                }
+                if is_away && self.notify_methods.uses_desktop(via) {
+                    runner.spawn(show_on_desktop(notification));
+                }
+                None
+            }
+            Change::Copy(text) => {
+                let write = |sequence: &str| self.commands.push_str(sequence);
+                copy(text, self.notify_methods, runner, write)
+            }
+            Change::Reload => Some(reload_settings(self.reload.as_ref())),
+            Change::Title(_) | Change::Mouse(_) | Change::Theme(_) => None,
+        }
+    }
+}
+
+/// A line about messages in other conversations.
+fn notification_line(notification: &Notification) -> String {
+    let Notification { title, text, is_summary } = notification;
+    match (is_summary, title.starts_with('#')) {
+        (true, _) => text.clone(),
+        (false, true) => format!("New in {title}: {text}"),
+        (false, false) => format!("New from {title}: {text}"),
+    }
+}

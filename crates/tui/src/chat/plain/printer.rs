@@ -1,0 +1,505 @@
+//! Decides which lines to write: compares the model with what was written before.
+
+use super::lines::Typed;
+use crate::cells;
+use crate::chat::commands;
+use crate::chat::edits::Change;
+use crate::chat::help;
+use crate::chat::intent::{self, IntentKind};
+use crate::chat::layout::Layout;
+use crate::chat::list::{List, ListKind, members_text};
+use crate::chat::model::{
+    Chat, ChatKey, Content, Message, MessageState, Model, Notice, Reach, Scroll,
+};
+use crate::chat::notes;
+use crate::chat::presence;
+use crate::chat::search::Progress;
+use crate::chat::selection::At;
+use crate::chat::status;
+use crate::chat::timeline::{Frame, Row};
+use crate::chat::update::Msg;
+use rustchat_chat::write::RoomRole;
+use std::ops::Range;
+
+/// Messages shown when a conversation is opened, if fewer are unread.
+const SHOWN: usize = 5;
+/// Unread messages shown when a conversation is opened. `/older` shows the others.
+pub(in crate::chat) const UNREAD_SHOWN: usize = 50;
+/// A connection is reported once it has lasted this long, in milliseconds.
+const CONNECTION_MS: u64 = 1_000;
+/// The state of the last own message is reported once it has lasted this long, in milliseconds.
+const STATE_MS: u64 = 500;
+
+/// Maximum width of a quoted message, in cells.
+const QUOTE: usize = 60;
+
+/// Tracks what was printed so far.
+#[derive(Debug, Default)]
+pub(in crate::chat) struct Printer {
+    open: Option<ChatKey>,
+    /// Sequence numbers of the open conversation's messages that were printed; empty before the
+    /// first.
+    written: Range<u64>,
+    /// The last notice written.
+    notice: Option<Notice>,
+    /// The date and time of the last message written.
+    date: String,
+    time: String,
+    draft: String,
+    connection: Debounced<String>,
+    /// The last own message in the open conversation, and its state.
+    state: Debounced<(u64, Option<String>)>,
+    /// The selected message, and what was written about it.
+    selected: Option<At>,
+    details: Vec<String>,
+    /// Number of the last search, how many of its results were written, and whether its end was
+    /// reported.
+    search: (u32, usize, bool),
+    /// The user wants earlier messages.
+    wants_older: bool,
+    /// The user has typed something in the open conversation.
+    has_typed: bool,
+    /// The last input was a paste. If it has no final line break, its last line arrives with the
+    /// next Enter.
+    has_pasted: bool,
+}
+
+/// A value that is reported only after it has been stable for a while.
+#[derive(Debug, Default)]
+struct Debounced<T> {
+    reported: Option<T>,
+    /// The next value, and since when.
+    next: Option<(T, u64)>,
+}
+
+impl<T: Clone + PartialEq> Debounced<T> {
+    /// Returns a new value that has lasted for `after_ms`.
+    fn report(&mut self, value: T, now_ms: u64, after_ms: u64) -> Option<T> {
+        if self.reported.as_ref() == Some(&value) {
+            self.next = None;
+            return None;
+        }
+        let since = match &self.next {
+            Some((next, since)) if *next == value => *since,
+            _ => now_ms,
+        };
+        if now_ms.saturating_sub(since) < after_ms {
+            self.next = Some((value, since));
+            return None;
+        }
+        (self.reported, self.next) = (Some(value.clone()), None);
+        Some(value)
+    }
+}
+
+impl Printer {
+    /// Converts what was typed.
+    pub(in crate::chat) fn typed(&mut self, model: &mut Model, typed: Typed) -> Msg {
+        let had_pasted = self.has_pasted;
+        self.has_pasted = matches!(typed, Typed::Paste(_));
+        let text = match typed {
+            Typed::Paste(text) => return pasted(model, &text),
+            Typed::Line(text) if had_pasted && !text.is_empty() && !commands::is_known(&text) => {
+                return pasted(model, &text);
+            }
+            Typed::Line(text) => text,
+        };
+        self.wants_older = text.trim().eq_ignore_ascii_case("/older");
+        let first = self.written.start;
+        if let Some(chat) = model.current_mut() {
+            chat.scroll = match self.wants_older {
+                true if !self.written.is_empty() => Scroll::At { seq: first, line: 0 },
+                _ => Scroll::Bottom,
+            };
+        }
+        self.draft.clear();
+        (self.selected, self.details) = (None, Vec::new());
+        self.has_typed = true;
+        Msg::Line(text)
+    }
+
+    /// The new lines to print. Call it after each batch of messages.
+    pub(in crate::chat) fn lines(&mut self, model: &mut Model) -> Vec<String> {
+        let mut out = Vec::new();
+        let now_ms = model.now_ms;
+        out.extend(self.connection.report(connection(model), now_ms, CONNECTION_MS));
+        if model.help.take().is_some() {
+            out.extend(commands());
+        }
+        if let Some(list) = model.list.take_if(|list| list.entries.is_some()) {
+            out.extend(entries(model, &list));
+        }
+        self.search(model, &mut out);
+        if model.open != self.open {
+            self.open(model, &mut out);
+        }
+        if let Some(chat) = model.current() {
+            self.older(model, chat, &mut out);
+            self.messages(model, chat, &mut out);
+            self.notices(chat, &mut out);
+            self.selection(model, chat, &mut out);
+            let state = (chat.last_own, own_state(model, chat));
+            out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
+        }
+        out.extend(model.flash.take().map(|flash| flash.text));
+        let draft = model.editor().text();
+        if draft != self.draft && !draft.ends_with('\n') {
+            draft.clone_into(&mut self.draft);
+            if !draft.is_empty() {
+                out.extend(text_lines("Your draft: ", draft));
+                out.push(self.hint(model).to_owned());
+            }
+        }
+        out
+    }
+
+    /// A hint about the pending draft.
+    fn hint(&self, model: &Model) -> &'static str {
+        let intent = model.current().and_then(|chat| chat.intent.as_ref());
+        match intent.map(|intent| intent.kind) {
+            _ if self.has_pasted => "An empty line sends it, another line is added to it",
+            Some(IntentKind::Edit) => {
+                "An empty line saves the edit, another line replaces it, a command cancels"
+            }
+            _ => "An empty line sends it, another line replaces it",
+        }
+    }
+
+    /// Prints the heading after the open conversation has changed.
+    fn open(&mut self, model: &Model, out: &mut Vec<String>) {
+        let connection = std::mem::take(&mut self.connection);
+        let search = self.search;
+        *self = Self { open: model.open, connection, search, ..Self::default() };
+        let Some(chat) = model.current() else {
+            return out.push("No conversation is open. /switch lists them".to_owned());
+        };
+        let unread = match chat.unread() {
+            0 => String::new(),
+            unread => format!(", {unread} unread"),
+        };
+        let room = chat.room.as_ref().map_or_else(String::new, |room| {
+            let topic =
+                if room.info.topic.is_empty() { "no topic" } else { room.info.topic.as_str() };
+            format!(", {}, {topic}", members_text(room.info.members))
+        });
+        let online = match presence::online(model, chat) {
+            Some(count) => format!(", {count} online"),
+            None => {
+                let word = chat.peer.and_then(|peer| presence::word(model, peer));
+                word.map_or_else(String::new, |word| format!(", {word}"))
+            }
+        };
+        out.push(format!("Now in {}{online}{unread}{room}", chat.title));
+        // Announce a reply in progress.
+        out.extend(intent::summary(model).filter(|_| chat.editor.is_empty()));
+        if chat.role() == Some(RoomRole::Invited) {
+            out.push("You are invited: /join accepts, /leave declines".to_owned());
+        }
+        // Do not report the state of messages sent before the conversation was opened.
+        self.state.reported = Some((chat.last_own, own_state(model, chat)));
+        self.notice = answers(chat).next_back().cloned();
+    }
+
+    /// Results of a search that have arrived, each with the `/go` command for it.
+    fn search(&mut self, model: &Model, out: &mut Vec<String>) {
+        let search = &model.search;
+        let (number, written, has_ended) = self.search;
+        let written = if number == search.number { written } else { 0 };
+        for hit in search.hits.iter().skip(written) {
+            let (place, author) = hit.origin(model);
+            let at = model.local(hit.at_ms);
+            let day = at.strftime("%-d %b %Y");
+            let time = model.settings.clock.text(&at);
+            let time = format!("{day} {}", time.trim_start());
+            let place = place.map_or_else(String::new, |place| format!("{place}/"));
+            let begin = format!("{time}, {author}, /go {place}{}: ", hit.seq);
+            out.extend(text_lines(&begin, &hit.text));
+        }
+        let ends = !matches!(search.progress, Progress::Nothing | Progress::Looking(_));
+        if ends && !(has_ended && number == search.number) {
+            let found = search.hits.len();
+            out.push(match &search.progress {
+                Progress::Failed(why) => why.clone(),
+                Progress::Done { more: true } => {
+                    format!("{found} found, and maybe older ones: add before:DATE")
+                }
+                _ => format!("{found} found"),
+            });
+        }
+        self.search = (search.number, search.hits.len(), ends);
+    }
+
+    /// New messages, or the last ones of a conversation that was just opened.
+    fn messages(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
+        if self.written.is_empty() {
+            let is_loaded = chat.messages.contains_key(&chat.last_seq);
+            if !is_loaded && model.ready() {
+                return;
+            }
+            let Some(first) = first_shown(chat) else { return };
+            self.written = first..first;
+        }
+        // A line is written once, so it waits for its quote.
+        if awaits(model, chat, self.written.end..u64::MAX) {
+            return;
+        }
+        let is_new = self.written.is_empty() && !self.has_typed;
+        for (seq, message) in chat.messages.range(self.written.end..) {
+            let is_typed = chat.written.contains_key(seq) && chat.waited_since(*seq).is_none();
+            // Skip messages that the user has just typed: the terminal has echoed them. In a newly
+            // opened conversation, skip changes: its messages are printed in their current form.
+            let is_shown = if is_new { !message.is_change() } else { !is_typed };
+            if is_shown {
+                self.message(model, chat, (*seq, message), out);
+            }
+            self.written.end = seq + 1;
+        }
+    }
+
+    /// Prints earlier messages after `/older`, once they are loaded.
+    fn older(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
+        let Some(layout) = Layout::of(model).filter(|_| self.wants_older) else { return };
+        let window = Frame::new(model, layout.timeline).window(chat);
+        let has = |wanted: fn(&Row) -> bool| window.rows.iter().any(wanted);
+        if has(|row| matches!(row, Row::Gap(..))) && model.ready() {
+            return;
+        }
+        let from = window.top.0.min(self.written.start);
+        if awaits(model, chat, from..self.written.start) {
+            return;
+        }
+        self.wants_older = false;
+        let earlier = chat.messages.range(from..self.written.start);
+        for (seq, message) in earlier.filter(|(_, message)| !message.is_change()) {
+            self.message(model, chat, (*seq, message), out);
+        }
+        self.written.start = from;
+        if has(|row| matches!(row, Row::Start)) {
+            out.push(format!("This is the start of {}", chat.title));
+        } else if has(|row| matches!(row, Row::Gap(..))) {
+            out.push("Earlier messages cannot be loaded: no server answers".to_owned());
+        }
+    }
+
+    /// The message that a command has selected, and what is known about it.
+    fn selection(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
+        let selection = chat.selected();
+        let at = selection.map(|selection| selection.at);
+        if at != self.selected {
+            if matches!(at, Some(At::Committed(seq)) if awaits(model, chat, seq..seq + 1)) {
+                return;
+            }
+            (self.selected, self.details) = (at, Vec::new());
+            if let Some(At::Committed(seq)) = at
+                && let Some(message) = chat.messages.get(&seq)
+            {
+                self.message(model, chat, (seq, message), out);
+            }
+        }
+        let details = selection.map(|selection| selection.details.clone()).unwrap_or_default();
+        let new = details.iter().filter(|text| !self.details.contains(text));
+        out.extend(new.map(|text| text.replace(" · ", ", ")));
+        self.details = details;
+    }
+
+    fn message(
+        &mut self,
+        model: &Model,
+        chat: &Chat,
+        (seq, message): (u64, &Message),
+        out: &mut Vec<String>,
+    ) {
+        let at = model.local(message.at_ms);
+        let date = at.strftime("%a %-d %b %Y").to_string();
+        let time = model.settings.clock.text(&at);
+        if date != self.date {
+            out.push(date.clone());
+        }
+        let stamp = if date == self.date && time == self.time { "" } else { time.trim_start() };
+        let stamp = if stamp.is_empty() { String::new() } else { format!("{stamp} ") };
+        (self.date, self.time) = (date, time);
+        let name = name(model, chat, message);
+        let quoted = || {
+            let quoted = message.about.map(|id| chat.quoted((model.me, &model.name), id));
+            cells::clip(&quoted.unwrap_or_default(), QUOTE)
+        };
+        match &message.content {
+            Content::Text(_) | Content::Mention(_) | Content::Deleted => {
+                let mentions = matches!(message.content, Content::Mention(_));
+                let mut begin =
+                    format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
+                if message.about.is_some() {
+                    begin.push_str(&format!(", answering \"{}\"", quoted()));
+                }
+                if let Some(ms) = chat.waited_since(seq) {
+                    let time = model.settings.clock.text(&model.local(ms));
+                    begin.push_str(&format!(", written {}", time.trim_start()));
+                }
+                for sign in chat.annotations(message) {
+                    begin.push_str(&format!(", {sign}"));
+                }
+                let text = chat.text_of(message).unwrap_or_default();
+                out.extend(text_lines(&format!("{begin}: "), text));
+            }
+            Content::Note(_) => {
+                let note = notes::line(std::iter::once((name, chat.note_of(message).as_deref())));
+                out.push(format!("{stamp}{note}"));
+            }
+            Content::Change(Change::Edit(text)) => {
+                out.extend(text_lines(&format!("{stamp}{name} edited a message: "), text));
+            }
+            Content::Change(Change::Reaction(text)) => {
+                out.push(format!("{stamp}{name} reacted {text} to \"{}\"", quoted()));
+            }
+            Content::Change(Change::Deletion) => {
+                out.push(format!("{stamp}{name} deleted a message"));
+            }
+            Content::Change(Change::Nothing) => {}
+        }
+    }
+
+    /// Prints new answers to commands.
+    fn notices(&mut self, chat: &Chat, out: &mut Vec<String>) {
+        let is_last = |notice: &&Notice| {
+            let last = self.notice.as_ref();
+            last.is_some_and(|last| (last.at_ms, &last.parts) == (notice.at_ms, &notice.parts))
+        };
+        let all: Vec<_> = answers(chat).collect();
+        let from = all.iter().rposition(is_last).map_or(0, |at| at + 1);
+        for notice in all.iter().skip(from) {
+            out.push(notice.parts.join(", "));
+            self.notice = Some((*notice).clone());
+        }
+    }
+}
+
+/// Whether an answer is on its way that may change the lines of these messages.
+fn awaits(model: &Model, chat: &Chat, seqs: Range<u64>) -> bool {
+    model.ready() && chat.awaits(seqs)
+}
+
+/// Adds lines to the draft without sending it.
+fn pasted(model: &Model, text: &str) -> Msg {
+    let draft = model.editor().text();
+    let is_begun = draft.is_empty() || draft.ends_with('\n');
+    Msg::Paste(if is_begun { text.to_owned() } else { format!("\n{text}") })
+}
+
+/// Notices that never change: the answers to commands. The connection has a line of its own.
+fn answers(chat: &Chat) -> impl DoubleEndedIterator<Item = &Notice> {
+    chat.notices.iter().filter(|notice| !notice.folds)
+}
+
+/// The first message to show of a conversation that was just opened. All later ones are loaded.
+fn first_shown(chat: &Chat) -> Option<u64> {
+    let unread = chat.marker.map(|(first, _)| first);
+    let mut first = None;
+    for (count, (&seq, _)) in chat.messages.iter().rev().enumerate() {
+        let is_gap = first.is_some_and(|first| seq + 1 != first);
+        let is_unread = unread.is_some_and(|unread| seq >= unread);
+        if is_gap || count >= UNREAD_SHOWN || count >= SHOWN && !is_unread {
+            break;
+        }
+        first = Some(seq);
+    }
+    first
+}
+
+fn name(model: &Model, chat: &Chat, message: &Message) -> String {
+    if Some(message.sender) == model.me {
+        model.name.clone()
+    } else if message.is_note() && message.sender.number == 0 {
+        "an administrator".to_owned()
+    } else {
+        chat.name_of(message.sender)
+    }
+}
+
+/// The lines of a text. Those after the first are indented, so that none can pass for another
+/// event.
+fn text_lines(begin: &str, text: &str) -> Vec<String> {
+    let mut lines = text.lines();
+    let first = format!("{begin}{}", lines.next().unwrap_or_default());
+    std::iter::once(first).chain(lines.map(|line| format!("  {line}"))).collect()
+}
+
+/// The state of the connection in words.
+fn connection(model: &Model) -> String {
+    let has_leader = model.cluster.is_none_or(|state| state.leader.is_some());
+    match model.cluster.is_none_or(status::quorum) {
+        true if model.ready() && has_leader => format!("Connected to {}", model.cluster_name),
+        true if model.ready() => {
+            "The servers are electing a leader. New messages wait here".to_owned()
+        }
+        _ => status::connection(model).0,
+    }
+}
+
+/// The state of the user's last message in words.
+fn own_state(model: &Model, chat: &Chat) -> Option<String> {
+    let waiting = chat.waiting().0;
+    if waiting > 0 {
+        let (messages, them) =
+            if waiting == 1 { ("message waits", "it") } else { ("messages wait", "them") };
+        return Some(format!("Your {messages} here until the servers have saved {them}"));
+    }
+    if chat.pending.values().any(|pending| pending.accepted) {
+        let title = &chat.title;
+        return Some(format!(
+            "Your message is saved by the servers, and waits to appear in {title}"
+        ));
+    }
+    if chat.last_own == 0 {
+        return None;
+    }
+    let state = match chat.state(model.me, chat.last_own) {
+        MessageState::Read => "read",
+        MessageState::Delivered => "delivered",
+        _ => "saved by the servers",
+    };
+    let reach = chat.reach(model.me, chat.last_own).filter(|reach| reach.others > 1);
+    Some(format!("Your message is {}", reach.and_then(Reach::words).as_deref().unwrap_or(state)))
+}
+
+/// The commands, without keys.
+fn commands() -> Vec<String> {
+    let commands = help::commands().into_iter();
+    let mut lines = vec![
+        "Each line is sent to the open conversation. End it with \\ to continue the message on the \
+         next line"
+            .to_owned(),
+    ];
+    lines.extend(commands.map(|(name, help)| format!("{}: {help}", name.trim_end())));
+    lines
+}
+
+/// The entries of a list, with what to do next.
+fn entries(model: &Model, list: &List) -> Vec<String> {
+    let next = match list.kind {
+        ListKind::Rooms(_) => "/join NAME joins one",
+        ListKind::Members(_) => "/msg NAME writes to one",
+        ListKind::Switcher { .. } => "/switch NAME opens one",
+        ListKind::Waiting(_) => "/queue edit NUMBER changes one, /queue drop NUMBER withdraws it",
+    };
+    let entries = list.entries.as_deref().unwrap_or_default();
+    let title = if matches!(list.kind, ListKind::Switcher { .. }) {
+        "conversations"
+    } else {
+        list.title.as_str()
+    };
+    let mut lines = vec![format!("{title}: {}", entries.len())];
+    for (number, entry) in (1..).zip(entries) {
+        let begin = match list.kind {
+            ListKind::Waiting(_) => format!("{number}, to {}", entry.name),
+            _ => entry.name.clone(),
+        };
+        let detail = entry.detail.replace(" · ", ", ");
+        let online = entry.user.and_then(|user| presence::word(model, user));
+        let parts = [online.unwrap_or_default(), detail.as_str()];
+        let detail =
+            parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
+        lines.push(if detail.is_empty() { begin } else { format!("{begin}: {detail}") });
+    }
+    lines.extend((!entries.is_empty()).then(|| next.to_owned()));
+    lines
+}

@@ -1,0 +1,287 @@
+//! Drives the chat screen with keys and client events.
+
+mod attention;
+mod hostile;
+mod intents;
+mod names;
+mod pages;
+mod plain;
+mod presence;
+mod reading;
+mod rooms;
+mod screens;
+mod scripts;
+mod search;
+mod seeds;
+mod settings;
+mod timelines;
+
+use super::model::Model;
+use super::update::{Effect, Msg, settle, update};
+use super::view;
+use crate::keymap;
+use crate::theme::Theme;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use jiff::tz::TimeZone;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use ratatui::buffer::Buffer;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::message::{Body, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_client::{ClientEvent, Connection, LocalId, Recipient, WaitingMessage, WaitingState};
+use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member, RoomInfo};
+
+/// Monday, 23 November 2026, 14:02:00 UTC.
+const START_MS: u64 = 1_795_442_520_000;
+const ALICE: u64 = 1;
+const BOB: u64 = 2;
+const NAMES: [&str; 5] = ["", "alice", "bob", "carol", "dave"];
+
+fn user(number: u64) -> UserId {
+    UserId { cluster: ClusterId([1; 16]), number }
+}
+
+fn conversation(n: u64) -> ConversationId {
+    ConversationId::new(0, n)
+}
+
+/// Alice's chat screen, fed with client events written by hand.
+struct Bench {
+    model: Model,
+    effects: Vec<Effect>,
+    /// The contents of the client's outbox.
+    waiting: Vec<WaitingMessage>,
+    theme: Theme,
+}
+
+impl Bench {
+    /// A screen that has received no event yet.
+    fn cold(columns: u16, rows: u16) -> Self {
+        let model = Model::new("alice".into(), TimeZone::UTC, (columns, rows), START_MS);
+        let theme = Theme::choose(Some("dark"), |_| None).unwrap();
+        Self { model, effects: Vec::new(), waiting: Vec::new(), theme }
+    }
+
+    /// Logged in at n2, n1 leads, and there is a conversation with bob of `last` messages.
+    fn new(columns: u16, rows: u16, last: u64) -> Self {
+        let mut bench = Self::cold(columns, rows);
+        bench.ready(2);
+        bench.cluster(Some(1), 8, 3);
+        bench.talk(1, &[ALICE, BOB], last, last);
+        bench
+    }
+
+    fn msg(&mut self, msg: Msg) {
+        self.effects.extend(update(&mut self.model, msg));
+        self.effects.extend(settle(&mut self.model));
+    }
+
+    fn tell(&mut self, event: ClientEvent) {
+        self.msg(Msg::Client(event));
+    }
+
+    fn ready(&mut self, node_id: u32) {
+        let server = format!("127.0.0.1:710{node_id}");
+        let cluster = "west".into();
+        let user = user(ALICE);
+        let ready = Connection::Ready { server, seat: node_id, cluster, user, via: None };
+        self.tell(ClientEvent::Connection(ready));
+    }
+
+    fn cluster(&mut self, leader: Option<u32>, term: u64, live: u32) {
+        self.tell(ClientEvent::Cluster(ClusterState { leader, term, live, voters: 3 }));
+    }
+
+    /// Reports a conversation as the client does at login. `read` is alice's read marker.
+    fn talk(&mut self, n: u64, who: &[u64], last_seq: u64, read: u64) {
+        let member = |&u: &u64| {
+            let mark = if u == ALICE { read } else { 0 };
+            Member { delivered: mark, read: mark, ..member(u, RoomRole::None) }
+        };
+        self.tell(ClientEvent::Conversation(ConversationInfo {
+            id: conversation(n),
+            kind: Kind::Direct,
+            members: who.iter().map(member).collect(),
+            last_seq,
+            title: String::new(),
+            last_at_ms: 0,
+            room: None,
+        }));
+    }
+
+    /// Consecutive messages from one sender.
+    fn say(&mut self, n: u64, from: u64, first_seq: u64, texts: &[&str]) {
+        self.tell(ClientEvent::Messages(run(n, from, first_seq, texts)));
+    }
+
+    /// Consecutive messages or notes from one sender in a room.
+    fn post(&mut self, n: u64, from: u64, first_seq: u64, bodies: Vec<Body>) {
+        let sender_name = name(from).to_owned();
+        let run = Run { sender_name, bodies, ..run(n, from, first_seq, &[]) };
+        self.tell(ClientEvent::Messages(run));
+    }
+
+    /// Puts an own message into the outbox.
+    fn queue(&mut self, n: u64, number: u64, text: &str) {
+        self.write(Recipient::Known(Target::Conversation(conversation(n))), number, text);
+    }
+
+    fn write(&mut self, to: Recipient, number: u64, text: &str) {
+        let id = LocalId(number);
+        let body = Body::text(text);
+        let written_ms = self.model.now_ms;
+        self.waiting.retain(|message| message.id != id);
+        self.waiting.push(WaitingMessage { id, to, body, written_ms, state: WaitingState::Held });
+        self.msg(Msg::Waiting(self.waiting.clone()));
+    }
+
+    /// Fails an own message, as the cluster or the client would.
+    fn refuse(&mut self, number: u64, refusal: Refusal) {
+        let message = self.waiting.iter_mut().find(|message| message.id == LocalId(number));
+        message.unwrap().state = WaitingState::Failed(refusal);
+        self.msg(Msg::Waiting(self.waiting.clone()));
+    }
+
+    /// Commits an own message. It leaves the outbox first.
+    fn commit(&mut self, n: u64, number: u64, seq: u64) {
+        self.waiting.retain(|message| message.id != LocalId(number));
+        self.msg(Msg::Waiting(self.waiting.clone()));
+        let ids = vec![LocalId(number)];
+        let conversation = conversation(n);
+        let first = run(n, ALICE, seq, &[]).id(0);
+        self.msg(Msg::Committed { ids, first, conversation, first_seq: seq, at_ms: START_MS });
+    }
+
+    fn mark(&mut self, n: u64, who: u64, delivered: u64, read: u64) {
+        let user = Some(user(who));
+        self.tell(ClientEvent::Marked(MarkEntry {
+            conversation: conversation(n),
+            user,
+            delivered,
+            read,
+        }));
+    }
+
+    fn after(&mut self, ms: u64) {
+        self.msg(Msg::Now(self.model.now_ms + ms));
+    }
+
+    /// Presses keys. Spaces separate the words of the script: each is the name of a key in the
+    /// keymap, or text to type. `_` types a space, and a leading `'` marks a word as text.
+    fn keys(&mut self, script: &str) {
+        for word in script.split(' ').filter(|word| !word.is_empty()) {
+            let named = word.len() > 1 && !word.starts_with('\'');
+            match keymap::chord(word).filter(|_| named) {
+                Some((code, modifiers)) => self.msg(Msg::Key(KeyEvent::new(code, modifiers))),
+                None => word.trim_start_matches('\'').replace('_', " ").chars().for_each(|c| {
+                    self.msg(Msg::Key(KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)));
+                }),
+            }
+        }
+    }
+
+    fn draw(&self) -> Buffer {
+        let (w, h) = self.model.size;
+        let mut terminal = Terminal::new(TestBackend::new(w, h)).unwrap();
+        terminal.draw(|frame| view::draw(&self.model, &self.theme, frame)).unwrap();
+        terminal.backend().buffer().clone()
+    }
+
+    /// The screen as text, without trailing spaces.
+    fn screen(&self) -> String {
+        rows(&self.draw()).join("\n")
+    }
+
+    fn text(&self) -> &str {
+        self.model.editor().text()
+    }
+
+    fn flash(&self) -> &str {
+        self.model.flash.as_ref().map_or("", |flash| &flash.text)
+    }
+
+    fn sent(&mut self) -> Vec<String> {
+        let sent = self.effects.iter().flat_map(|effect| match effect {
+            Effect::Write { bodies, .. } => bodies.iter().map(body_text).collect(),
+            _ => Vec::new(),
+        });
+        let sent = sent.collect();
+        self.effects.clear();
+        sent
+    }
+}
+
+/// The text of a message that is sent.
+fn body_text(body: &Body) -> String {
+    String::from_utf8(body.data.to_vec()).unwrap()
+}
+
+/// The words that the user may choose from.
+fn words(b: &Bench) -> Vec<&str> {
+    let words = b.model.choice.iter().flat_map(|choice| &choice.words);
+    words.map(|word| word.text.as_str()).collect()
+}
+
+fn name(user: u64) -> &'static str {
+    NAMES.get(usize::try_from(user).unwrap()).copied().unwrap_or("somebody")
+}
+
+fn member(number: u64, role: RoomRole) -> Member {
+    Member { user: user(number), name: name(number).into(), delivered: 0, read: 0, role }
+}
+
+/// A room as a server describes it to alice, who has read everything up to `read`. The first member
+/// owns it.
+fn room(n: u64, title: &str, who: &[u64], last_seq: u64, read: u64) -> ConversationInfo {
+    let role = |at| if at == 0 { RoomRole::Owner } else { RoomRole::Member };
+    ConversationInfo {
+        id: conversation(n),
+        kind: Kind::Room,
+        members: who.iter().enumerate().map(|(at, &u)| member(u, role(at))).collect(),
+        last_seq,
+        title: title.into(),
+        last_at_ms: 0,
+        room: Some(RoomInfo {
+            members: u32::try_from(who.len()).unwrap(),
+            role: RoomRole::Member,
+            visible_from: 1,
+            pushed_from: read + 1,
+            read,
+            unread: last_seq - read,
+            ..RoomInfo::default()
+        }),
+    }
+}
+
+fn run(n: u64, from: u64, first_seq: u64, texts: &[&str]) -> Run {
+    Run {
+        conversation: conversation(n),
+        first_seq,
+        at_ms: START_MS + first_seq * 1000,
+        sender: user(from),
+        sender_name: String::new(),
+        origin: ClusterId([1; 16]),
+        device: DeviceId([9; 16]),
+        group: 0,
+        first_number: first_seq,
+        bodies: texts.iter().map(|text| Body::text(*text)).collect(),
+    }
+}
+
+/// The rows of a screen. A wide character appears once.
+fn rows(buf: &Buffer) -> Vec<String> {
+    let row = |y: u16| {
+        let mut x = 0;
+        let mut out = String::new();
+        while x < buf.area.width {
+            let symbol = buf[(x, y)].symbol();
+            out.push_str(symbol);
+            x += u16::try_from(crate::cells::width(symbol)).unwrap().max(1);
+        }
+        out.trim_end().to_owned()
+    };
+    (0..buf.area.height).map(row).collect()
+}

@@ -1,0 +1,654 @@
+//! Rooms: the list, counts, notes, members, commands and invitations.
+
+use super::*;
+use crate::chat::display::Change;
+use crate::chat::list::RoomsFor;
+use crate::chat::model::Chat;
+use crate::chat::room_requests::{RoleChange, RoomOrder};
+use crate::theme::Role;
+use rustchat_chat::command::{RoomAction, RoomSetting};
+use rustchat_chat::note::Note;
+use rustchat_chat::write::Notify;
+use rustchat_client::ClientError;
+
+/// Time after which the end of a conversation counts as read, in milliseconds.
+const READ_AFTER_MS: u64 = 1_500;
+const OPS: u64 = 2;
+
+fn texts(texts: &[&str]) -> Vec<Body> {
+    texts.iter().map(|text| Body::text(*text)).collect()
+}
+
+/// Describes a room, as changed by `change`.
+fn describe(b: &mut Bench, mut info: ConversationInfo, change: impl FnOnce(&mut RoomInfo)) {
+    change(info.room.as_mut().unwrap());
+    b.tell(ClientEvent::Conversation(info));
+}
+
+fn chat<'a>(b: &'a Bench, title: &str) -> &'a Chat {
+    let found = b.model.chats.iter().find(|chat| chat.title == title);
+    found.unwrap_or_else(|| panic!("no {title}: {}", b.screen()))
+}
+
+fn titles(b: &Bench) -> Vec<&str> {
+    b.model.chats.iter().map(|chat| chat.title.as_str()).collect()
+}
+
+/// Logged in, with one room of which everything is read.
+fn in_ops(who: &[u64], last_seq: u64) -> Bench {
+    let mut b = Bench::cold(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    describe(&mut b, room(OPS, "ops", who, last_seq, last_seq), |info| info.version = 7);
+    b.ready(2);
+    b.keys("/switch_ops enter");
+    b.effects.clear();
+    b
+}
+
+fn marks(b: &Bench) -> Vec<u64> {
+    let marks = b.effects.iter().filter_map(|effect| match effect {
+        Effect::Mark { read, .. } => Some(*read),
+        _ => None,
+    });
+    marks.collect()
+}
+
+/// People and rooms, an invitation, and a muted room.
+fn busy(columns: u16, rows: u16) -> Bench {
+    let mut b = Bench::cold(columns, rows);
+    b.cluster(Some(1), 8, 3);
+    b.talk(1, &[ALICE, BOB], 1, 1);
+    b.say(1, BOB, 1, &["see you there"]);
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3, 4], 5, 2), |info| {
+        info.topic = "what runs and what does not".into();
+        info.notify = Notify::All;
+        (info.unread, info.mentions) = (2, 1);
+    });
+    let mut random = room(3, "random", &[BOB, ALICE], 7, 0);
+    random.last_at_ms = START_MS + 500;
+    describe(&mut b, random, |info| info.notify = Notify::Nothing);
+    describe(&mut b, room(4, "lounge", &[BOB], 9, 0), |info| {
+        (info.role, info.unread) = (RoomRole::Invited, 0);
+    });
+    b.post(OPS, 4, 3, vec![Note::Joined.body()]);
+    b.post(OPS, 3, 4, texts(&["the disk of db2 is full"]));
+    b.post(OPS, BOB, 5, texts(&["@alice look at db2 please"]));
+    b.ready(2);
+    b.post(OPS, 3, 6, texts(&["it is back"]));
+    b.keys("alt+1");
+    let open = b.model.open.unwrap();
+    let sender_name = String::from("bob");
+    let bodies = vec![Note::Created.body(), Body::text("hello")];
+    let page = Run { sender_name, bodies, ..run(OPS, BOB, 1, &[]) };
+    b.msg(Msg::Page { chat: open, result: Ok(vec![page]) });
+    b.queue(OPS, 1, "thanks");
+    b.commit(OPS, 1, 7);
+    b.mark(OPS, BOB, 7, 7);
+    b.mark(OPS, 3, 7, 0);
+    b
+}
+
+#[test]
+fn room_screen_at_80x24() {
+    let screen = busy(80, 24).screen();
+    let expected = "
+ rustchat            │ #ops  what runs and what does not              4 members
+>1 #ops         3 @1 │
+ 2 bob               │
+ 3 #random         7 │
+ 4 #lounge   invited │
+                     │
+                     │
+                     │
+                     │
+                     │
+                     │
+                     │ Start of #ops
+                     │──────────────────── Mon 23 Nov 2026 ─────────────────────
+                     │14:02               *  bob created the room
+                     │                  bob  hello
+                     │                    *  dave joined
+                     │───────────────────────── 3 new ──────────────────────────
+                     │14:02           carol  the disk of db2 is full
+                     │      @           bob  @alice look at db2 please
+                     │                carol  it is back
+                     │      ✓         alice  thanks  read by 1 of 3
+─────────────────────┴──────────────────────────────────────────────────────────
+ alice@n2 ▸ n1 t8 │ unread 3 │ west                                     F1 help
+>";
+    assert!(screen == expected.trim_start_matches('\n'), "\n{screen}\n--- expected:{expected}");
+}
+
+#[test]
+fn a_wide_screen_has_the_members_by_role() {
+    let b = busy(120, 40);
+    let screen = b.screen();
+    let right = |row: &str| row.chars().skip(106).collect::<String>();
+    let column: Vec<String> = screen.lines().take(7).map(right).collect();
+    assert_eq!(column, ["OWNERS", "bob", "MEMBERS", "alice", "carol", "dave", ""], "{screen}");
+    let header = screen.lines().next().unwrap();
+    assert!(header.contains("│ #ops  what runs and what does not   "), "{header}");
+    assert!(header.contains("   4 members │ OWNERS"), "{header}");
+    assert!(screen.contains("│14:02           carol  the disk of db2 is full"), "{screen}");
+    assert!(screen.contains("│      ✓         alice  thanks  read by 1 of 3"), "{screen}");
+}
+
+#[test]
+fn a_mention_stands_out_without_colour_too() {
+    let mut b = busy(80, 24);
+    b.theme = Theme::choose(Some("mono"), |_| None).unwrap();
+    let buf = b.draw();
+    let y = rows(&buf).iter().position(|row| row.contains("@           bob  @alice")).unwrap();
+    let y = u16::try_from(y).unwrap();
+    let bold = b.theme.style(Role::Title).add_modifier;
+    assert!(!bold.is_empty());
+    assert_eq!((buf[(45, y)].modifier, buf[(45, y + 1)].modifier.is_empty()), (bold, true));
+}
+
+#[test]
+fn a_user_from_after_a_restore_mentions_by_name_and_one_of_another_cluster_does_not() {
+    let mut b = in_ops(&[BOB, ALICE], 0);
+    for (seq, sender_name, mentions) in [(1, "zoe@east", 0), (2, "zoe", 1)] {
+        let sender = UserId { cluster: ClusterId([9; 16]), number: seq };
+        let run = run(OPS, BOB, seq, &["@alice look"]);
+        b.tell(ClientEvent::Messages(Run { sender, sender_name: sender_name.into(), ..run }));
+        assert_eq!(chat(&b, "#ops").mentions, mentions, "{sender_name}");
+    }
+}
+
+#[test]
+fn the_server_counts_at_login_and_the_screen_from_then_on() {
+    let mut b = Bench::cold(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    // Of the messages 5 to 10, two are notes, and one mentions alice.
+    let ops = room(OPS, "ops", &[BOB, ALICE, 3], 10, 4);
+    describe(&mut b, ops.clone(), |info| (info.unread, info.mentions) = (4, 1));
+    b.ready(2);
+    let counts = |b: &Bench| (chat(b, "#ops").unread(), chat(b, "#ops").mentions);
+    assert_eq!(counts(&b), (4, 1));
+    let note = || Note::Topic("x".into()).body();
+    let say = Body::text;
+    b.post(OPS, BOB, 5, vec![say("a"), note(), say("alice: b"), note(), say("c"), say("d")]);
+    assert_eq!(counts(&b), (4, 1), "they are counted already");
+    assert_eq!(b.model.unread(), 1, "only mentions, unless the user wants more");
+    b.post(OPS, 3, 11, vec![note()]);
+    b.post(OPS, BOB, 12, texts(&["@all look"]));
+    b.post(OPS, ALICE, 13, texts(&["I do, @alice"]));
+    assert_eq!(counts(&b), (5, 2));
+    // Read on another device, up to a message in the middle.
+    b.mark(OPS, ALICE, 8, 8);
+    assert_eq!(counts(&b), (3, 1));
+    b.mark(OPS, ALICE, 13, 13);
+    assert_eq!(counts(&b), (0, 0));
+    // The room comes again with other settings, before the server knows what was read.
+    describe(&mut b, ConversationInfo { last_seq: 13, ..ops }, |info| {
+        (info.unread, info.mentions, info.notify) = (6, 2, Notify::All);
+    });
+    assert_eq!(counts(&b), (0, 0));
+    b.post(OPS, BOB, 14, texts(&["new"]));
+    assert_eq!((counts(&b), b.model.unread()), ((1, 0), 1));
+}
+
+#[test]
+fn each_room_counts_what_the_user_wants() {
+    for (notify, status, tab) in [
+        (Notify::All, "│ unread 3 ", "#ops"),
+        (Notify::Mentions, "│ unread 1 ", "#ops"),
+        (Notify::Nothing, "│ west ", ""),
+    ] {
+        let mut b = Bench::cold(80, 24);
+        b.talk(1, &[ALICE, BOB], 0, 0);
+        describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 0, 0), |info| info.notify = notify);
+        b.ready(2);
+        b.post(OPS, BOB, 1, texts(&["one", "@alice two", "three"]));
+        assert!(b.screen().contains(status), "{notify:?}: {}", b.screen());
+        assert!(b.screen().contains("#ops         3 @1 │"), "{}", b.screen());
+        let dim = b.theme.style(Role::Dim).fg;
+        assert_eq!(Some(b.draw()[(3, 1)].fg) == dim, notify == Notify::Nothing);
+        b.keys("tab");
+        assert_eq!(b.model.current().map_or("", |chat| &chat.title), tab, "{notify:?}");
+    }
+}
+
+#[test]
+fn many_joins_share_one_line_and_are_never_unread() {
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    b.after(READ_AFTER_MS);
+    for n in 0..13 {
+        let run = Run {
+            sender_name: format!("user{n:02}"),
+            bodies: vec![Note::Joined.body()],
+            ..run(OPS, 100 + n, 2 + n, &[])
+        };
+        b.tell(ClientEvent::Messages(run));
+    }
+    b.after(READ_AFTER_MS);
+    let screen = b.screen();
+    assert_eq!(screen.matches("joined").count(), 1, "{screen}");
+    assert!(screen.contains("  *  user00 and 12 others joined"), "{screen}");
+    assert!(screen.contains("15 members"), "{screen}");
+    assert_eq!((chat(&b, "#ops").unread(), marks(&b)), (0, vec![]));
+    b.post(OPS, BOB, 15, texts(&["welcome"]));
+    assert_eq!(marks(&b), [15], "a message is");
+}
+
+#[test]
+fn scrolling_over_notes_comes_back_to_the_same_rows() {
+    let mut b = in_ops(&[BOB, ALICE, 3], 0);
+    for seq in (1..600).step_by(6) {
+        let mut bodies = vec![Note::Joined.body(), Note::Left.body()];
+        bodies.extend(texts(&["one", "two\nlines", "three", "four"]));
+        b.post(OPS, 3, seq, bodies);
+    }
+    // More notes than fit into one block.
+    b.post(OPS, BOB, 601, vec![Note::Joined.body(); 1_200]);
+    b.post(OPS, BOB, 1_801, texts(&["last"]));
+    b.keys("ctrl+end pgup pgup");
+    let before = b.screen();
+    b.keys("shift+up shift+up shift+up pgup pgdn shift+down shift+down shift+down");
+    assert_eq!(b.screen(), before);
+    b.keys("ctrl+home");
+    assert!(b.screen().contains("Start of #ops"), "{}", b.screen());
+    for _ in 0..60 {
+        b.keys("pgdn");
+    }
+    assert!(b.screen().contains("bob  last"), "{}", b.screen());
+    assert!(b.screen().matches("bob joined").count() <= 4, "{}", b.screen());
+}
+
+/// Answers requests for history, as a server does for a member who sees messages from 301 on.
+fn serve(b: &mut Bench) -> Vec<(u64, u64)> {
+    let mut asked = Vec::new();
+    while let Some(Effect::History { chat, from, to, .. }) =
+        b.effects.iter().find(|effect| matches!(effect, Effect::History { .. })).cloned()
+    {
+        b.effects.clear();
+        asked.push((from, to));
+        let first = from.max(301);
+        let bodies = (first..=to).map(|n| Body::text(format!("message {n}."))).collect();
+        let page = Run { sender_name: "bob".into(), bodies, ..run(OPS, BOB, first, &[]) };
+        b.msg(Msg::Page { chat, result: Ok(vec![page]) });
+    }
+    asked
+}
+
+#[test]
+fn unpushed_messages_are_loaded_on_reading() {
+    let mut b = Bench::cold(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {
+        (info.visible_from, info.pushed_from) = (301, 801);
+    });
+    b.ready(2);
+    let pushed = (801..=1_000).map(|n| Body::text(format!("message {n}."))).collect();
+    b.post(OPS, BOB, 801, pushed);
+    assert_eq!(chat(&b, "#ops").unread(), 600);
+    b.keys("tab");
+    assert_eq!(serve(&mut b)[0], (401, 500), "the first unread ones");
+    let screen = b.screen();
+    assert!(screen.contains("── 600 new ──") && screen.contains("message 401."), "{screen}");
+    b.keys("ctrl+home");
+    serve(&mut b);
+    let screen = b.screen();
+    assert!(screen.contains("You joined #ops here. Earlier messages are hidden"), "{screen}");
+    assert!(screen.contains("message 301."), "{screen}");
+    for _ in 0..60 {
+        b.keys("pgdn");
+        serve(&mut b);
+    }
+    assert!(chat(&b, "#ops").is_fully_loaded(), "{} loaded", chat(&b, "#ops").messages.len());
+    b.keys("ctrl+home pgup");
+    assert_eq!(serve(&mut b), [], "nothing before can be had");
+}
+
+#[test]
+fn in_a_large_room_a_message_is_only_committed() {
+    for (members, words) in [(20, "thanks  read by 1 of 2"), (21, "thanks")] {
+        let mut b = Bench::cold(80, 24);
+        b.talk(1, &[ALICE, BOB], 0, 0);
+        describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3], 0, 0), |info| info.members = members);
+        b.ready(2);
+        b.keys("/switch_ops enter");
+        b.queue(OPS, 1, "thanks");
+        b.commit(OPS, 1, 1);
+        b.mark(OPS, BOB, 1, 1);
+        let screen = b.screen();
+        assert!(screen.lines().any(|row| row.ends_with(words)), "{members}: {screen}");
+        // The members of the larger one are requested, since they did not come with it.
+        let asked = b.effects.contains(&Effect::Members { room: conversation(OPS) });
+        assert_eq!(asked, members > 20);
+    }
+}
+
+#[test]
+fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
+    let mut b = Bench::cold(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    describe(&mut b, room(OPS, "ops@west", &[ALICE], 0, 0), |info| info.members = 5);
+    b.ready(2);
+    b.keys("/switch_ops enter");
+    b.queue(OPS, 1, "can you hear me?");
+    b.waiting[0].state = WaitingState::Accepted { number: 1 };
+    b.msg(Msg::Waiting(b.waiting.clone()));
+    b.post(OPS, BOB, 1, texts(&["anybody there?"]));
+    let screen = b.screen();
+    let row = |text: &str| screen.lines().position(|row| row.contains(text)).expect(&screen);
+    assert!(row("✓         alice  can you hear me?") > row("bob  anybody there?"), "{screen}");
+    assert_eq!(chat(&b, "#ops@west").waiting(), (0, 0), "no message waits on this machine");
+    b.keys("/queue enter");
+    assert!(b.flash().starts_with("No queued messages"), "{}", b.flash());
+    b.commit(OPS, 1, 2);
+    b.post(OPS, ALICE, 2, texts(&["can you hear me?"]));
+    let screen = b.screen();
+    assert_eq!(screen.matches("can you hear me?").count(), 1, "{screen}");
+}
+
+#[test]
+fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
+    let mut b = Bench::cold(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    let tell = |b: &mut Bench| {
+        let info = room(OPS, "ops@west", &[ALICE], 0, 0);
+        describe(b, info, |info| info.notify = Notify::All);
+    };
+    tell(&mut b);
+    b.ready(2);
+    b.msg(Msg::Focus(false));
+    b.post(OPS, BOB, 1, texts(&["anybody there?"]));
+    b.after(500);
+    let is_notification = |effect: &Effect| match effect {
+        Effect::Display(Change::Notify(news)) => news.title == "#ops@west",
+        _ => false,
+    };
+    assert!(b.effects.iter().any(is_notification), "{:?}", b.effects);
+    b.keys("/switch enter opw enter dra");
+    assert_eq!((b.model.current().unwrap().title.as_str(), b.text()), ("#ops@west", "dra"));
+    let mut again = Bench::cold(80, 24);
+    again.model.restore(b.model.memory());
+    tell(&mut again);
+    again.ready(2);
+    again.keys("/switch_#ops@west enter");
+    assert_eq!(again.text(), "dra", "the draft is kept");
+    again.keys("ctrl+u /invite_*@ tab");
+    assert_eq!(again.text(), "/invite *@west ");
+}
+
+#[test]
+fn each_room_command_requests_its_change() {
+    let role = |name: &str, change| RoomOrder::Role { name: name.into(), change };
+    let set = |setting| RoomOrder::own(RoomAction::Set { setting, version: 7 });
+    let leave = RoomAction::SetRole { user: UserId::default(), role: RoomRole::None };
+    let notify = RoomOrder::Action {
+        action: RoomAction::SetNotify(Notify::All),
+        done: "#ops notifies you of every message from now on".into(),
+    };
+    for (typed, command, expected) in [
+        ("/invite_Carol", "/invite carol", role("carol", RoleChange::Invite)),
+        ("/invite_*@East", "/invite *@east", role("*@east", RoleChange::Invite)),
+        ("/kick_@bob", "/kick bob", role("bob", RoleChange::Remove)),
+        ("/ban_bob", "/ban bob", role("bob", RoleChange::Ban)),
+        ("/unban_bob", "/unban bob", role("bob", RoleChange::Unban)),
+        ("/role_bob_owner", "/role bob", role("bob", RoleChange::Set(RoomRole::Owner))),
+        ("/topic_what_runs", "/topic", set(RoomSetting::Topic("what runs".into()))),
+        ("/topic_-", "/topic", set(RoomSetting::Topic(String::new()))),
+        ("/notify_all", "/notify", notify),
+        ("/leave", "/leave", RoomOrder::own(leave)),
+    ] {
+        let mut b = in_ops(&[BOB, ALICE], 1);
+        b.keys(typed);
+        b.keys("enter");
+        let room = conversation(OPS);
+        let command = command.to_owned();
+        let expected = Effect::ChangeRoom { room, order: expected, command: command.clone() };
+        assert!(b.effects.contains(&expected), "{typed}: {:?}, {}", b.effects, b.flash());
+        b.msg(Msg::RoomChanged { command: command.clone(), result: Err("not now".into()) });
+        assert_eq!(b.flash(), format!("{command}: not now"));
+    }
+}
+
+#[test]
+fn commands_that_cannot_work_say_what_to_do() {
+    for (typed, says) in [
+        ("/kick", "/kick NAME: the name is missing. /who lists the members"),
+        ("/role_bob_king", "/role NAME owner, moderator or member"),
+        ("/notify", "#ops notifies you of mentions only. Use /notify all, mentions or none"),
+        ("/topic", "#ops has no topic. /topic TEXT sets one"),
+        ("/join", "/join #ROOM: the name is missing. /rooms lists them"),
+        ("/create_#ops", "#ops exists already: /join #ops"),
+        ("/join_#b&d", "the name contains '&'; allowed are a–z, 0–9, '.', '_' and '-'"),
+    ] {
+        let mut b = in_ops(&[BOB, ALICE], 1);
+        b.keys(typed);
+        b.keys("enter");
+        assert_eq!((b.flash(), b.text()), (says, typed.replace('_', " ").as_str()));
+    }
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    b.keys("/switch_bob enter /who enter");
+    assert!(b.flash().starts_with("This works only in a room. /join #ROOM"), "{}", b.flash());
+    b.keys("ctrl+u /switch_ops enter");
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("/invite_carol enter");
+    assert_eq!(
+        (b.flash(), b.text()),
+        ("No server answers now. Enter tries again", "/invite carol")
+    );
+}
+
+#[test]
+fn a_topic_can_be_read_in_full_and_edited() {
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    let ops = room(OPS, "ops", &[BOB, ALICE], 1, 1);
+    describe(&mut b, ops, |info| info.topic = "what runs".into());
+    b.keys("/topic enter");
+    assert_eq!(b.text(), "/topic what runs");
+}
+
+#[test]
+fn a_private_room_is_left_only_after_a_second_enter() {
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |info| info.private = true);
+    assert!(b.screen().lines().next().unwrap().ends_with("private, 2 members"), "{}", b.screen());
+    let ordered = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::ChangeRoom { .. }));
+    b.keys("/leave enter");
+    assert!(b.flash().ends_with("Enter again leaves") && !ordered(&b), "{}", b.flash());
+    b.keys("enter");
+    assert!(ordered(&b), "{}", b.flash());
+}
+
+#[test]
+fn a_room_is_joined_by_name_and_what_is_typed_next_belongs_there() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("/join_Ops enter hello enter");
+    let open = b.model.open.unwrap();
+    assert!(b.effects.contains(&Effect::Join { chat: open, name: "#ops".into() }));
+    let to = Recipient::Named("#ops".into());
+    let written = Effect::Write { chat: open, to, bodies: vec![Body::text("hello")] };
+    assert!(b.effects.contains(&written), "{:?}", b.effects);
+    b.keys("dr");
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |_| {});
+    b.msg(Msg::Joined { chat: open, result: Ok(conversation(OPS)) });
+    b.keys("aft");
+    assert_eq!((titles(&b), b.text()), (vec!["#ops", "bob"], "draft"));
+    // Offline, the next connection joins.
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("ctrl+u /join_news enter");
+    let asked = |b: &Bench| {
+        b.effects.iter().any(|e| matches!(e, Effect::Join { name, .. } if name == "#news"))
+    };
+    assert!(!asked(&b));
+    b.ready(3);
+    assert!(asked(&b));
+}
+
+#[test]
+fn a_room_that_does_not_exist_brings_the_command_back() {
+    for (typed, refusal, says) in [
+        ("/join_oops", Refusal::NoSuchConversation, "No room #oops. /create #oops makes one"),
+        ("/create_oops", Refusal::RoomNameTaken, "#oops exists already: /join #oops"),
+        ("/join_oops", Refusal::Banned, "#oops: you are banned from this room"),
+    ] {
+        let mut b = Bench::new(80, 24, 0);
+        b.keys(typed);
+        b.keys("enter");
+        let chat = b.model.open.unwrap();
+        b.msg(Msg::Joined { chat, result: Err(ClientError::Refused(refusal)) });
+        assert!(b.flash().starts_with(says), "{}", b.flash());
+        assert_eq!(b.text(), "/join #oops");
+        b.keys("ctrl+u alt+1");
+        assert_eq!(titles(&b), ["bob"], "it was never there");
+    }
+}
+
+#[test]
+fn an_invitation_is_accepted_with_enter() {
+    let mut b = Bench::new(80, 24, 0);
+    let lounge = room(4, "lounge", &[BOB], 9, 0);
+    describe(&mut b, lounge, |info| (info.role, info.unread) = (RoomRole::Invited, 0));
+    assert_eq!(b.flash(), "You are invited to #lounge: /join #lounge accepts");
+    assert_eq!((b.model.unread(), titles(&b)[0]), (0, "#lounge"));
+    b.keys("/switch_lounge enter");
+    let text = "You are invited to #lounge. Enter joins, /leave declines";
+    assert!(b.screen().contains(text), "{}", b.screen());
+    b.keys("hi enter");
+    assert_eq!((b.flash(), b.text()), ("You are only invited to #lounge: /join accepts", "hi"));
+    b.keys("ctrl+u enter");
+    let chat = b.model.open.unwrap();
+    assert!(b.effects.contains(&Effect::Join { chat, name: "#lounge".into() }));
+    describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = 10);
+    b.post(4, ALICE, 10, vec![Note::Joined.body()]);
+    assert!(b.screen().contains("*  alice joined"), "{}", b.screen());
+}
+
+#[test]
+fn a_room_that_was_left_disappears_once_another_is_open() {
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    describe(&mut b, room(OPS, "ops", &[BOB], 1, 1), |info| info.role = RoomRole::None);
+    assert!(b.screen().contains("~ you are no longer in #ops; /join rejoins it"), "{}", b.screen());
+    b.keys("hi enter");
+    assert_eq!((b.flash(), b.text()), ("You are not in #ops: /join rejoins it", "hi"));
+    b.keys("ctrl+u /switch_bob enter");
+    assert_eq!(titles(&b), ["bob"]);
+    // While this device was offline, the user left one of two rooms on another.
+    describe(&mut b, room(5, "news", &[BOB, ALICE], 1, 1), |_| {});
+    describe(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    describe(&mut b, room(6, "talk", &[BOB, ALICE], 1, 1), |_| {});
+    assert_eq!(titles(&b).len(), 3, "the list is not complete yet");
+    b.ready(3);
+    assert!(titles(&b).contains(&"#talk") && !titles(&b).contains(&"#news"), "{:?}", titles(&b));
+}
+
+#[test]
+fn numbers_of_rooms_stay_after_a_restart() {
+    let mut b = Bench::cold(80, 24);
+    for (n, name) in [(2, "ops"), (3, "news")] {
+        // The server does not list the members of large rooms.
+        describe(&mut b, room(n, name, &[], 1, 1), |info| info.members = 50);
+    }
+    b.ready(2);
+    b.keys("alt+2");
+    let second = b.model.current().unwrap().title.clone();
+    let memory = b.model.memory();
+    let mut b = Bench::cold(80, 24);
+    b.model.restore(memory);
+    describe(&mut b, room(4, "new", &[], 1, 1), |info| info.members = 50);
+    describe(&mut b, room(3, "news", &[], 1, 1), |info| info.members = 50);
+    describe(&mut b, room(2, "ops", &[], 1, 1), |info| info.members = 50);
+    b.ready(2);
+    b.keys("alt+2");
+    assert_eq!(b.model.current().unwrap().title, second);
+}
+
+#[test]
+fn rooms_are_chosen_from_a_list() {
+    for (columns, lines) in [(80, 24), (120, 40)] {
+        let mut b = in_ops(&[BOB, ALICE], 1);
+        b.msg(Msg::Resize(columns, lines));
+        b.keys("f2");
+        assert!(b.screen().contains("Loading …"), "{}", b.screen());
+        let purpose = RoomsFor::List;
+        let asked = Effect::Rooms { search: String::new(), purpose: purpose.clone() };
+        assert!(b.effects.contains(&asked));
+        let mut news = room(5, "news", &[], 1, 1);
+        let info = news.room.as_mut().unwrap();
+        (info.role, info.members, info.topic) = (RoomRole::None, 120, "what is new".into());
+        let rooms = vec![news, room(OPS, "ops", &[BOB, ALICE], 1, 1)];
+        b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(rooms) });
+        let screen = b.screen();
+        assert!(screen.contains("> #news   120 members · what is new"), "{screen}");
+        assert!(screen.contains("  #ops    2 members · joined"), "{screen}");
+        b.keys("down down up enter");
+        let chat = b.model.open.unwrap();
+        assert!(b.effects.contains(&Effect::Join { chat, name: "#news".into() }), "{screen}");
+        assert!(b.model.list.is_none());
+        b.keys("f2 x");
+        assert_eq!((b.model.list.is_none(), b.text()), (true, "x"), "typing goes on");
+    }
+}
+
+#[test]
+fn members_are_listed_with_what_they_have_read() {
+    let mut b = in_ops(&[BOB, ALICE, 3], 0);
+    b.queue(OPS, 1, "look");
+    b.commit(OPS, 1, 1);
+    b.keys("/who enter");
+    assert!(b.effects.contains(&Effect::Members { room: conversation(OPS) }));
+    let read = Member { read: 1, delivered: 1, ..member(3, RoomRole::Member) };
+    let members = vec![member(ALICE, RoomRole::Member), member(BOB, RoomRole::Owner), read];
+    b.msg(Msg::Members { room: conversation(OPS), result: Ok(members) });
+    let screen = b.screen();
+    assert!(screen.contains("> bob     owner\n"), "{screen}");
+    assert!(screen.contains("  carol   member · has read your last message"), "{screen}");
+    b.keys("end enter");
+    assert_eq!(b.model.current().unwrap().title, "carol");
+}
+
+#[test]
+fn tab_completes_rooms_members_and_words() {
+    let mut b = in_ops(&[BOB, ALICE, 3], 1);
+    for (keys, text) in [
+        ("/role_b tab mod tab", "/role bob moderator "),
+        ("/notify_m tab", "/notify mentions "),
+        ("look_@c tab", "look @carol "),
+        ("/le tab", "/leave "),
+    ] {
+        b.keys("ctrl+u");
+        b.keys(keys);
+        assert_eq!(b.text(), text);
+    }
+    b.keys("ctrl+u /notify_ tab");
+    assert_eq!(words(&b), ["all", "mentions", "none"]);
+    // A room that the user is not in.
+    b.keys("ctrl+u /join_#ne tab");
+    let purpose = RoomsFor::Completion("/join #ne".into());
+    assert!(b.effects.contains(&Effect::Rooms { search: "ne".into(), purpose: purpose.clone() }));
+    let answer = |purpose: &RoomsFor| {
+        let rooms = vec![room(5, "news", &[], 1, 1), room(6, "new-york-news", &[], 1, 1)];
+        Msg::Rooms { search: "ne".into(), purpose: purpose.clone(), result: Ok(rooms) }
+    };
+    b.msg(answer(&purpose));
+    assert_eq!(b.text(), "/join #new");
+    b.keys("s");
+    b.msg(answer(&purpose));
+    assert_eq!(b.text(), "/join #news", "an old answer changes nothing");
+}
+
+#[test]
+fn a_new_user_is_offered_the_public_rooms() {
+    for (columns, lines) in [(80, 24), (120, 40)] {
+        let mut b = Bench::cold(columns, lines);
+        b.ready(2);
+        let purpose = RoomsFor::Welcome;
+        let asked = Effect::Rooms { search: String::new(), purpose: purpose.clone() };
+        assert!(b.effects.contains(&asked), "{:?}", b.effects);
+        let mut general = room(5, "general", &[], 1, 1);
+        let info = general.room.as_mut().unwrap();
+        (info.role, info.members, info.topic) = (RoomRole::None, 12, "everything".into());
+        b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(vec![general]) });
+        let screen = b.screen();
+        assert!(screen.contains("These rooms are open to you. F2 chooses one:"), "{screen}");
+        assert!(screen.contains("  #general  12 members · everything"), "{screen}");
+        b.talk(1, &[ALICE, BOB], 0, 0);
+        assert!(!b.screen().contains("#general"), "{}", b.screen());
+    }
+}

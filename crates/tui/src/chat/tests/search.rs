@@ -1,0 +1,170 @@
+//! The search over the timeline, and exports.
+
+use super::*;
+use crate::chat::search::{SearchEffect, SearchMsg};
+use crate::chat::settings::Clock;
+use rustchat_client::SearchPart;
+use rustchat_client::export::ExportRequest;
+use rustchat_report::transcript::Format;
+
+const DAY_MS: u64 = 86_400_000;
+
+/// The number of the last search, and its words.
+fn asked(b: &Bench) -> Option<(u32, Vec<String>)> {
+    b.effects.iter().rev().find_map(|effect| match effect {
+        Effect::Search(SearchEffect::Start { number, query }) => {
+            Some((*number, query.words.clone()))
+        }
+        _ => None,
+    })
+}
+
+fn answer(b: &mut Bench, part: SearchPart) {
+    let (number, _) = asked(b).unwrap();
+    b.msg(Msg::Search(SearchMsg::Part { number, part: Ok(part) }));
+}
+
+fn found(b: &mut Bench, runs: Vec<Run>) {
+    answer(b, SearchPart::Found { runs, back_to_ms: START_MS - DAY_MS, searched: 1 });
+}
+
+/// The part of the screen to the right of the list of conversations.
+fn right(b: &Bench) -> Vec<String> {
+    let screen = b.screen();
+    let rows = screen.lines().map(|row| row.split_once('│').map_or(row, |(_, right)| right));
+    rows.map(str::to_owned).collect()
+}
+
+#[test]
+fn results_have_the_chosen_time_format() {
+    let mut b = Bench::new(80, 24, 0);
+    b.model.settings.clock = Clock::new("12h").unwrap();
+    b.keys("ctrl+s disk enter");
+    found(&mut b, vec![run(1, BOB, 5, &["Disk?"])]);
+    assert_eq!(right(&b)[1], "> 02:02 PM bob: Disk?");
+}
+
+#[test]
+fn results_fill_the_timeline_of_a_small_screen() {
+    let mut b = Bench::new(80, 24, 0);
+    b.tell(ClientEvent::Conversation(room(11, "ops", &[ALICE, BOB, 3], 0, 0)));
+    b.keys("ctrl+s");
+    assert!(b.screen().contains("from:bob  in:#ops  after:2h  before:2026-12-01"));
+    b.keys("disk enter");
+    assert_eq!(asked(&b), Some((1, vec!["disk".to_owned()])));
+    let of_room =
+        Run { sender_name: "carol".into(), ..run(11, 3, 9, &["the disk of db2 is full"]) };
+    found(&mut b, vec![of_room, run(1, BOB, 5, &["Disk?"])]);
+    found(&mut b, vec![run(1, ALICE, 4, &["which\ndisk do you mean"])]);
+    let rows = right(&b);
+    assert_eq!(
+        rows[..5],
+        [
+            " search               Enter opens the message, Esc closes",
+            "> 14:02   #ops carol: the disk of db2 is full",
+            "  14:02   bob: Disk?",
+            "  14:02   bob alice: which disk do you mean",
+            "",
+        ]
+    );
+    assert!(rows[20].contains(" 3 found so far, searching before 22 Nov … "), "{}", rows[20]);
+    assert_eq!(rows[23], "? disk");
+    answer(&mut b, SearchPart::End { searched: 3, more: false });
+    assert!(right(&b)[20].contains("─ 3 found ─"), "{}", b.screen());
+}
+
+#[test]
+fn a_wide_screen_keeps_its_lists_beside_the_results() {
+    let mut b = Bench::new(120, 40, 0);
+    b.tell(ClientEvent::Conversation(room(11, "ops", &[ALICE, BOB, 3], 0, 0)));
+    b.model.open = b.model.chats.iter().find(|chat| chat.room.is_some()).map(|chat| chat.key);
+    b.keys("/search_disk enter");
+    found(&mut b, (1..=50).rev().map(|seq| run(1, BOB, seq, &["disk full"])).collect());
+    let shown = |b: &Bench| right(b).iter().filter(|row| row.contains("disk full")).count();
+    assert_eq!(shown(&b), 35);
+    let first = b.screen().lines().next().unwrap().to_owned();
+    assert!(first.starts_with(" rustchat") && first.ends_with("│ OWNERS"), "{first}");
+    b.keys("pgdn down");
+    assert_eq!(shown(&b), 15, "the second page");
+    assert!(right(&b)[2].starts_with("> 14:02   bob: disk full"), "{}", b.screen());
+}
+
+#[test]
+fn enter_opens_the_message_with_those_around_it() {
+    let mut b = Bench::new(80, 24, 500);
+    b.talk(2, &[ALICE, 3], 0, 0);
+    b.keys("alt+2 a_draft ctrl+s disk enter");
+    found(&mut b, vec![run(1, BOB, 200, &["disk 200"])]);
+    b.keys("enter");
+    let chat = b.model.open.unwrap();
+    let id = conversation(1);
+    let current = false;
+    let page = Effect::History { chat, conversation: id, from: 150, to: 249, current };
+    assert!(b.effects.contains(&page), "{:?}", b.effects);
+    let texts: Vec<String> = (150..=249).map(|seq| format!("disk {seq}")).collect();
+    let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+    b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, 150, &texts)]) });
+    let rows = right(&b);
+    assert!(rows[1].ends_with("disk 194") && rows[7].ends_with("disk 200"), "{}", b.screen());
+    b.keys("ctrl+s");
+    assert_eq!(b.text(), "disk", "the results are still there");
+    assert!(b.screen().contains("> 14:05   bob: disk 200"), "{}", b.screen());
+    b.keys("esc alt+2");
+    assert_eq!(b.text(), "a draft");
+}
+
+#[test]
+fn a_closed_or_replaced_search_ends() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+s disk enter esc");
+    assert!(b.effects.contains(&Effect::Search(SearchEffect::Stop)));
+    found(&mut b, vec![run(1, BOB, 1, &["too late"])]);
+    b.keys("f3 s enter");
+    let (number, words) = asked(&b).unwrap();
+    assert_eq!((number, &words[..]), (2, &["disks".to_owned()][..]));
+    let part =
+        SearchPart::Found { runs: vec![run(1, BOB, 1, &["old"])], back_to_ms: 0, searched: 1 };
+    b.msg(Msg::Search(SearchMsg::Part { number: 1, part: Ok(part) }));
+    assert!(b.screen().contains("nothing found so far, searching …"), "{}", b.screen());
+}
+
+#[test]
+fn a_wrong_query_says_what_to_type_and_stays() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+s before:soon enter");
+    assert_eq!(b.flash(), "before: wants a date such as 2026-12-01, or 2h");
+    assert_eq!((b.text(), asked(&b)), ("before:soon", None));
+    b.keys("esc esc /search_from: enter");
+    assert_eq!(b.flash(), "from: wants a name such as bob");
+    assert_eq!(b.text(), "/search from:");
+}
+
+#[test]
+fn messages_hidden_by_the_search_stay_unread() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("alt+1 ctrl+s");
+    b.say(1, BOB, 1, &["hello"]);
+    b.after(5_000);
+    let is_read = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::Mark { read: 1, .. }));
+    assert!(!is_read(&b));
+    b.keys("esc");
+    assert!(is_read(&b));
+}
+
+#[test]
+fn the_open_conversation_is_exported() {
+    let mut b = Bench::new(80, 24, 3);
+    b.keys("/export_x.md enter");
+    assert_eq!(b.flash(), "Open a conversation with messages first");
+    b.keys("ctrl+c alt+1 /export_out_age.json enter");
+    let place = "bob".to_owned();
+    let own_name = "alice".to_owned();
+    let from_ms = 0;
+    let to_ms = u64::MAX;
+    let format = Format::Json;
+    let order = ExportRequest { place, own_name, from_ms, to_ms, format };
+    let export = SearchEffect::Export { order, file: "out age.json".into() };
+    assert!(b.effects.contains(&Effect::Search(export)), "{:?}", b.effects);
+    b.msg(Msg::Search(SearchMsg::Exported(Err("no room".to_owned()))));
+    assert_eq!(b.flash(), "/export: no room");
+}

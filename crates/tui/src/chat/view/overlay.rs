@@ -1,0 +1,109 @@
+//! Overlays that cover the screen: the help, and lists to choose from.
+
+use super::Painter;
+use crate::chat::help;
+use crate::chat::list::{List, ListKind};
+use crate::chat::presence;
+use crate::theme::Role;
+use crate::{cells, paint};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+/// Widest text of an overlay, in cells.
+const WIDTH: u16 = 90;
+/// Words of a choice that are visible at a time.
+const WORDS: usize = 8;
+
+impl Painter<'_> {
+    /// Clears the screen except for a title and a footer, and returns the area between them.
+    fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
+        paint::fill(buf, area, self.style(Role::Text));
+        let line = self.style(Role::Rule);
+        paint::rule(buf, area, area.y, title, (line, self.style(Role::Title)));
+        paint::rule(buf, area, area.bottom() - 1, foot, (line, self.style(Role::Dim)));
+        let width = area.width.saturating_sub(2).min(WIDTH);
+        Rect::new((area.width - width) / 2, 1, width, area.height.saturating_sub(2))
+    }
+
+    pub(super) fn help(&self, buf: &mut Buffer, area: Rect, first: usize) {
+        let inner = self.overlay(buf, area, "help", "Esc closes, PgUp and PgDn scroll");
+        let second = inner.x + (inner.width / 2).clamp(16, 34).min(inner.width);
+        let lines = help::lines(&self.model.settings.keymap);
+        for (y, (keys, help)) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
+            let role = if help.is_empty() { Role::Title } else { Role::Own };
+            let room = if help.is_empty() { inner.width } else { second - inner.x - 1 };
+            let keys = cells::clip(keys, usize::from(room));
+            paint::put(buf, inner, (inner.x, y), &keys, self.style(role));
+            let room = usize::from(inner.right() - second);
+            paint::put(buf, inner, (second, y), &cells::clip(help, room), self.style(Role::Text));
+        }
+    }
+
+    /// The words to choose from, above the input.
+    pub(super) fn choice(&self, buf: &mut Buffer) {
+        let Some(choice) = &self.model.choice else { return };
+        let area = self.layout.timeline;
+        let rows = choice.words.len().min(WORDS).min(usize::from(area.height));
+        let first = choice.selected.map_or(0, |at| (at + 1).saturating_sub(rows));
+        let shown = choice.words.iter().enumerate().skip(first).take(rows);
+        let widest = shown.clone().map(|(_, word)| cells::width(&word.shown)).max().unwrap_or(0);
+        let width = u16::try_from(widest + 2).unwrap_or(u16::MAX).min(area.width);
+        let top = area.bottom() - u16::try_from(rows).unwrap_or(0);
+        for (y, (at, word)) in (top..area.bottom()).zip(shown) {
+            let is_selected = Some(at) == choice.selected;
+            let style = self.style(if is_selected { Role::Selected } else { Role::Title });
+            let row = Rect { y, width, height: 1, ..area };
+            paint::fill(buf, row, style);
+            paint::put(buf, row, (row.x + 1, y), &word.shown, style);
+        }
+    }
+
+    pub(super) fn list(&self, buf: &mut Buffer, area: Rect, list: &List) {
+        let (foot, none) = match list.kind {
+            ListKind::Rooms(_) => {
+                ("Enter joins or opens, Esc closes", "No such room. /create #ROOM makes one")
+            }
+            ListKind::Members(_) => ("Enter writes to them, Esc closes", "Nobody"),
+            ListKind::Switcher { .. } => {
+                ("Type a part of the name, Enter opens, Esc closes", "No match")
+            }
+            ListKind::Waiting(_) => {
+                ("Enter edits, Delete withdraws, Esc closes", "No queued messages")
+            }
+        };
+        let inner = self.overlay(buf, area, &list.title, foot);
+        let Some(entries) = list.entries.as_ref().filter(|entries| !entries.is_empty()) else {
+            let text = match (&list.entries, self.model.ready()) {
+                (Some(_), _) => none,
+                (None, true) => "Loading …",
+                (None, false) => "Waiting for a server …",
+            };
+            paint::put(buf, inner, (inner.x + 2, inner.y), text, self.style(Role::Dim));
+            return;
+        };
+        let page = usize::from(inner.height).max(1);
+        let first = list.selected / page * page;
+        let shown = entries.iter().enumerate().skip(first).take(page);
+        let widest = shown.clone().map(|(_, entry)| cells::width(&entry.name)).max().unwrap_or(0);
+        let names = u16::try_from(widest).unwrap_or(u16::MAX).min(inner.width / 2);
+        for (y, (at, entry)) in (inner.top()..inner.bottom()).zip(shown) {
+            let row = Rect { y, height: 1, ..inner };
+            let selected = at == list.selected;
+            let style = |role| self.style(if selected { Role::Selected } else { role });
+            if selected {
+                paint::fill(buf, row, style(Role::Selected));
+                paint::put(buf, row, (row.x, y), ">", style(Role::Selected));
+            }
+            let name = cells::clip(&entry.name, usize::from(names));
+            paint::put(buf, row, (row.x + 2, y), &name, style(Role::Title));
+            if let Some((mark, role)) = entry.user.and_then(|user| presence::mark(self.model, user))
+            {
+                paint::put(buf, row, (row.x + names + 3, y), mark, style(role));
+            }
+            let second = row.x + names + 5;
+            let room = usize::from(row.right().saturating_sub(second));
+            let detail = cells::clip(&entry.detail, room);
+            paint::put(buf, row, (second, y), &detail, style(Role::Text));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! Draws the search over the timeline. The lists beside it stay.
+
+use super::Painter;
+use crate::chat::search::{Hit, Progress, rows};
+use crate::theme::Role;
+use crate::{cells, paint};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use rustchat_chat::search::Pattern;
+use rustchat_chat::text::printable;
+
+/// Cells of the widest date, such as `2026-12`.
+const DATE: usize = 7;
+/// Hints on the query syntax, shown while there are no results.
+const HINTS: [&str; 5] = [
+    "Type words, or parts of words, and press Enter.",
+    "from:bob  in:#ops  after:2h  before:2026-12-01",
+    "narrow the search, and work without words, too.",
+    "",
+    "\"two words\" in quotes are searched as a phrase.",
+];
+
+impl Painter<'_> {
+    pub(super) fn search(&self, buf: &mut Buffer) {
+        let search = &self.model.search;
+        let header = self.layout.header;
+        let area = self.layout.timeline;
+        for part in [header, area] {
+            paint::fill(buf, part, self.style(Role::Text));
+        }
+        let x =
+            paint::put(buf, header, (header.x + 1, header.y), "search", self.style(Role::Title));
+        let is_typed = search.query.text().trim() != search.asked;
+        let keys = match (is_typed, search.hits.is_empty()) {
+            (true, _) => "Enter searches, Esc closes",
+            (false, true) => "Esc closes",
+            (false, false) => "Enter opens the message, Esc closes",
+        };
+        if usize::from(header.right().saturating_sub(x)) > keys.len() + 2 {
+            let right = Rect { width: header.width - 1, ..header };
+            paint::put_right(buf, right, header.y, keys, self.style(Role::Dim));
+        }
+        if search.progress == Progress::Nothing {
+            for (y, hint) in (area.top()..area.bottom()).zip(HINTS) {
+                paint::put(buf, area, (area.x + 2, y), hint, self.style(Role::Dim));
+            }
+            return;
+        }
+        let page = rows(area.height);
+        let first = search.selected / page * page;
+        let shown = search.hits.iter().enumerate().skip(first).take(page);
+        for (y, (at, hit)) in (area.top()..area.bottom() - 1).zip(shown) {
+            self.hit(buf, Rect { y, height: 1, ..area }, hit, at == search.selected);
+        }
+        let line = self.style(Role::Rule);
+        paint::rule(buf, area, area.bottom() - 1, &self.progress(), (line, self.style(Role::Dim)));
+    }
+
+    fn hit(&self, buf: &mut Buffer, row: Rect, hit: &Hit, is_selected: bool) {
+        let style = |role| self.style(if is_selected { Role::Selected } else { role });
+        if is_selected {
+            paint::fill(buf, row, style(Role::Selected));
+            paint::put(buf, row, (row.x, row.y), ">", style(Role::Selected));
+        }
+        paint::put(buf, row, (row.x + 2, row.y), &self.day(hit.at_ms), style(Role::Dim));
+        let width = DATE.max(self.model.settings.clock.width());
+        let mut x = row.x + 3 + u16::try_from(width).unwrap_or(0);
+        let most = usize::from(row.width / 4);
+        let (place, author) = hit.origin(self.model);
+        // Omit the conversation's name if it is the author's, as in most direct conversations.
+        let place = place.filter(|place| *place != author);
+        if let Some(place) = place {
+            x = paint::put(buf, row, (x, row.y), &cells::clip(&place, most), style(Role::Dim)) + 1;
+        }
+        let author = format!("{}:", cells::clip(&author, most));
+        x = paint::put(buf, row, (x, row.y), &author, style(Role::Own)) + 1;
+        let room = |x: u16| usize::from(row.right().saturating_sub(x));
+        let parts = excerpt(&hit.text, &self.model.search.pattern, room(x));
+        for (part, role) in parts.iter().zip([Role::Text, Role::Title, Role::Text]) {
+            x = paint::put(buf, row, (x, row.y), &cells::clip(part, room(x)), style(role));
+        }
+    }
+
+    /// The time for a message from today, the day for one from this year, else year and month.
+    fn day(&self, at_ms: u64) -> String {
+        let at = self.model.local(at_ms);
+        let now = self.model.local(self.model.now_ms);
+        if at.date() == now.date() {
+            return self.model.settings.clock.text(&at).trim_start().to_owned();
+        }
+        at.strftime(if at.year() == now.year() { "%-d %b" } else { "%Y-%m" }).to_string()
+    }
+
+    fn progress(&self) -> String {
+        let search = &self.model.search;
+        let found = match search.hits.len() {
+            0 => "nothing found".to_owned(),
+            count => format!("{count} found"),
+        };
+        match &search.progress {
+            Progress::Nothing => String::new(),
+            Progress::Looking(0) => format!("{found} so far, searching …"),
+            Progress::Looking(at_ms) => {
+                format!("{found} so far, searching before {} …", self.day(*at_ms))
+            }
+            Progress::Done { more: false } => found,
+            Progress::Done { more: true } => format!("{found}; there may be older ones"),
+            Progress::Failed(why) => why.clone(),
+        }
+    }
+}
+
+/// A text on one line, cut so that its first match is in view: the text before the match, the
+/// match, and the rest. The rest may be too long.
+fn excerpt(text: &str, pattern: &Pattern, room: usize) -> [String; 3] {
+    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let line = printable(&line);
+    let at = pattern.find(&line).unwrap_or(0..0);
+    let (before, rest) = line.split_at(at.start);
+    let (found, rest) = rest.split_at(at.end - at.start);
+    let most = room / 3;
+    let mut front = before.to_owned();
+    if cells::width(before) > most {
+        let mut used = 1;
+        let all: Vec<_> = cells::graphemes(before).collect();
+        let kept = all.iter().rev().take_while(|(_, width)| {
+            used += width;
+            used <= most
+        });
+        let kept = kept.count();
+        let end: String = all[all.len() - kept..].iter().map(|(grapheme, _)| *grapheme).collect();
+        front = format!("…{end}");
+    }
+    [front, found.to_owned(), rest.to_owned()]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rand::Rng;
+    use rustchat_chat::scripts::seeds;
+
+    fn pattern(word: &str) -> Pattern {
+        Pattern::new(&[word.to_owned()]).unwrap()
+    }
+
+    #[test]
+    fn the_match_is_in_view() {
+        let text = "after the deploy of 1.4\nthe disk of db2 is full again";
+        let [before, found, rest] = excerpt(text, &pattern("DISK"), 30);
+        assert_eq!(
+            (before.as_str(), found.as_str(), rest.as_str()),
+            ("… 1.4 the ", "disk", " of db2 is full again")
+        );
+        assert_eq!(excerpt("Straße", &pattern("ss"), 30), ["Stra", "ß", "e"]);
+        assert_eq!(excerpt("a b", &Pattern::default(), 30), ["", "", "a b"]);
+    }
+
+    #[test]
+    fn no_text_is_cut_within_a_character() {
+        const PARTS: [&str; 6] = ["disk", "日本", "👩‍💻", "e\u{301}", " ", "x\u{1b}[2J"];
+        seeds(2_000, |rng| {
+            let parts = (0..rng.random_range(0..30)).map(|_| PARTS[rng.random_range(0..6)]);
+            let text: String = parts.collect();
+            let room = rng.random_range(0..60);
+            let [before, found, _] = excerpt(&text, &pattern("disk"), room);
+            assert_eq!(found == "disk", text.contains("disk"), "{text:?}");
+            assert!(cells::width(&before) <= (room / 3).max(1), "{before:?} in {room}");
+        });
+    }
+}

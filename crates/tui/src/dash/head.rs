@@ -1,0 +1,262 @@
+//! The top of the dashboard: the cluster, its health, the current or last leader, and what is
+//! wrong.
+
+use super::figures::{StyledLine, age, one};
+use super::model::ClusterView;
+use super::update::Model;
+use crate::cells;
+use crate::theme::Role;
+use rustchat_report::NodeReport;
+use rustchat_report::event_text;
+use rustchat_report::judge::Verdict;
+use rustchat_report::links::{LinkCondition, links};
+use rustchat_report::reason::Reason;
+use rustchat_wire::code::{self, EventKind};
+
+/// Maximum lines for what is wrong.
+const PROBLEM: usize = 3;
+
+#[must_use]
+pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
+    let state = model.shown();
+    let mut lines = vec![title(model, width), verdict(state)];
+    lines.extend(Some(leader(state)).filter(|line| !line.is_empty()));
+    let problem = if state.is_early() { String::new() } else { problem(state) };
+    if !problem.is_empty() {
+        let mut wrapped = cells::wrap(&problem, width.saturating_sub(2));
+        if wrapped.len() > PROBLEM {
+            wrapped.truncate(PROBLEM);
+            if let Some(last) = wrapped.last_mut() {
+                last.push('…');
+            }
+        }
+        let role = role(state.judgement.verdict);
+        lines.extend(wrapped.into_iter().map(|text| one(format!(" {text}"), role)));
+    }
+    lines
+}
+
+/// The theme role that colours a verdict.
+const fn role(verdict: Verdict) -> Role {
+    match verdict {
+        Verdict::Healthy => Role::Good,
+        Verdict::Degraded | Verdict::Electing => Role::Warning,
+        _ => Role::Error,
+    }
+}
+
+fn title(model: &Model, width: usize) -> StyledLine {
+    let state = model.shown();
+    let known = state.any().or_else(|| state.rows.iter().find_map(|r| r.status.as_deref()));
+    let cluster = known.map_or_else(String::new, |s| {
+        let id: String = s.cluster.to_string().chars().take(8).collect();
+        let copy = if s.is_copy { "RESTORED COPY of " } else { "" };
+        format!("  {copy}{}  id {id}  gen {}  {}", s.cluster_name, s.generation, s.store)
+    });
+    let flags = flags(model);
+    let room = width.saturating_sub(cells::width(&flags) + 15);
+    let cluster = super::figures::pad(&cluster, room);
+    vec![(" rustchat dash".into(), Role::Title), (cluster, Role::Dim), (flags, Role::Warning)]
+}
+
+/// Unusual modes of the dashboard, and the time.
+fn flags(model: &Model) -> String {
+    let mut flags = String::new();
+    let state = model.shown();
+    if let Some(replay) = model.replay {
+        let paused = if replay.paused { " paused" } else { "" };
+        flags += &format!(" REPLAY {}/{}{paused}", replay.at, replay.of);
+    }
+    if model.frozen.is_some() {
+        let ms = model.state.now_ms.saturating_sub(state.now_ms);
+        flags += &format!(" FROZEN {}", age(ms));
+    }
+    for (set, word) in [(model.recording, " REC"), (model.admin, " ADMIN")] {
+        if set {
+            flags += word;
+        }
+    }
+    let clock = event_text::clock(state.now_ms);
+    format!("{flags} {} UTC", clock.get(..8).unwrap_or_default())
+}
+
+fn verdict(state: &ClusterView) -> StyledLine {
+    if state.is_early() {
+        return one(" ASKING", Role::Dim);
+    }
+    let judgement = &state.judgement;
+    let mut line = one(format!(" {}", judgement.verdict.label()), role(judgement.verdict));
+    if let Some(ms) = state.leaderless_ms() {
+        line.push((format!("  leaderless {}", age(ms)), Role::Warning));
+    }
+    if let (Some(voters), Some(needed)) = (judgement.voters, judgement.needed()) {
+        let live = judgement.live;
+        let lose = judgement.can_lose().unwrap_or(0);
+        let role = if live <= needed && voters > 1 { Role::Warning } else { Role::Text };
+        let text = format!("  quorum: need {needed} of {voters}, live {live}, can lose {lose}");
+        line.push((text, role));
+    }
+    line
+}
+
+/// The current or last leader, and how often it changed.
+fn leader(state: &ClusterView) -> StyledLine {
+    let mut line = StyledLine::new();
+    if let Some(leader) = state.leader() {
+        let since = since(state, leader.seat, leader.term);
+        let led = since.map_or_else(String::new, |at| {
+            format!(" for {}", age(state.now_ms.saturating_sub(at)))
+        });
+        line.push((format!(" leader n{} t{}{led}", leader.seat, leader.term), Role::Text));
+    } else if let Some((node_id, term, cause)) = last(state) {
+        line.push((format!(" last leader n{node_id} t{term}{cause}"), Role::Text));
+    }
+    let changes = state.rows.iter().filter_map(|r| Some(r.fresh()?.elections.changes_15m)).max();
+    if let Some(changes) = changes {
+        let flapping = state.judgement.reasons.contains(&Reason::Flapping);
+        let (word, role) = if flapping { (" FLAPPING", Role::Warning) } else { ("", Role::Dim) };
+        line.push((format!("  leader changes in 15m: {changes}{word}"), role));
+    }
+    line
+}
+
+/// When this node began to lead.
+fn since(state: &ClusterView, node_id: u32, term: u64) -> Option<u64> {
+    let entries = state.timeline.entries();
+    let found = entries.iter().find(|e| {
+        let who = match e.event.kind.known() {
+            Some(EventKind::Elected) => Some(e.event.seat),
+            Some(EventKind::NewLeader) => e.event.peer,
+            _ => None,
+        };
+        who == Some(node_id) && e.event.term == term
+    });
+    found.map(|e| e.at_ms)
+}
+
+/// The last leader, its term, and why it stopped leading, if known.
+fn last(state: &ClusterView) -> Option<(u32, u64, String)> {
+    let reported = state.rows.iter().filter_map(|r| r.fresh()?.elections.last_leader.as_ref());
+    let newest = reported.max_by_key(|last| (last.term, last.lost_at_ms));
+    let reported = newest.map(|last| (last.seat, last.term));
+    let (node_id, term) = state.led.max_by_term(reported)?;
+    let cause = newest.filter(|last| (last.seat, last.term) == (node_id, term));
+    let cause = cause.map(|last| last.cause.to_string()).filter(|cause| !cause.is_empty());
+    let error = || {
+        let row = state.rows.iter().find(|row| row.seat == Some(node_id))?;
+        row.error.as_ref().map(|(cause, _)| cause.code().to_owned())
+    };
+    let cause = cause.or_else(error).map_or_else(String::new, |cause| format!(" ({cause})"));
+    Some((node_id, term, cause))
+}
+
+trait Newer {
+    fn max_by_term(self, other: Self) -> Self;
+}
+
+impl Newer for Option<(u32, u64)> {
+    fn max_by_term(self, other: Self) -> Self {
+        self.into_iter().chain(other).max_by_key(|(_, term)| *term)
+    }
+}
+
+/// What is wrong, and what to do about it.
+fn problem(state: &ClusterView) -> String {
+    let judgement = &state.judgement;
+    match judgement.verdict {
+        Verdict::Healthy => String::new(),
+        Verdict::Degraded => degraded(state),
+        Verdict::Electing => {
+            let gone = missing(state);
+            let gone = if gone.is_empty() { gone } else { format!(" Missing: {gone}.") };
+            format!("Enough voters answer: an election is due.{gone}")
+        }
+        Verdict::NoLeader => format!("Enough voters answer, but none is elected: {}.", why(state)),
+        Verdict::NoQuorum => {
+            let live = judgement.live;
+            let voters = judgement.voters.unwrap_or(0);
+            let needed = judgement.needed().unwrap_or(0);
+            let answer = if live == 1 { "answers" } else { "answer" };
+            let gone = missing(state);
+            format!(
+                "{live} of {voters} voters {answer}, {needed} needed. Writes stop; reads are stale. \
+                 Missing: {gone}. If they will not return: rustchat recover plan"
+            )
+        }
+        Verdict::SplitView => {
+            let leads = state
+                .rows
+                .iter()
+                .filter_map(NodeReport::fresh)
+                .filter(|s| s.role == code::Role::Leader);
+            let all: Vec<_> = leads.map(|s| format!("n{} (t{})", s.seat, s.term)).collect();
+            let all = all.join(" and ");
+            format!("{all} both lead. That must not happen: stop one, report it.")
+        }
+        Verdict::Unreachable => {
+            format!(
+                "No server answers: the cluster is down, or dash cannot reach it. {}",
+                missing(state)
+            )
+        }
+    }
+}
+
+/// The nodes that do not answer or take no part, and for how long.
+fn missing(state: &ClusterView) -> String {
+    let gone = state.nodes.iter().zip(&state.rows).filter_map(|(node, row)| {
+        let cause = match (row.fresh(), &row.error) {
+            (Some(s), _) if s.role == code::Role::Down => s.why.clone(),
+            (Some(_), _) | (None, None) => return None,
+            (None, Some((cause, _))) => cause.code().to_owned(),
+        };
+        let ms = state.now_ms.saturating_sub(node.answered_ms);
+        // A node that has never answered has no such time.
+        let known = row.fresh().is_none() && node.answered_ms > 0;
+        let ago = if known { format!(" {}", age(ms)) } else { String::new() };
+        Some(format!("{} ({cause}{ago})", row.name()))
+    });
+    gone.collect::<Vec<_>>().join(", ")
+}
+
+/// The problems of each node, and what to do about the worst one.
+fn degraded(state: &ClusterView) -> String {
+    let judgement = &state.judgement;
+    let gone = missing(state);
+    let mut parts: Vec<String> = Vec::new();
+    if !gone.is_empty() {
+        parts.push(format!("Missing: {gone}"));
+    }
+    for (index, row) in state.rows.iter().enumerate().filter(|(_, row)| row.fresh().is_some()) {
+        let reasons = judgement.of_node.get(&index).into_iter().flatten();
+        let codes: Vec<_> = reasons.map(|reason| reason.code()).collect();
+        if !codes.is_empty() {
+            parts.push(format!("{} {}", row.name(), codes.join(" ")));
+        }
+    }
+    let links = links(&state.rows).into_iter();
+    for link in links.filter(|link| link.is_down() || link.state == LinkCondition::Stopped) {
+        parts.push(format!("link {} {}", link.name(), link.state.word()));
+    }
+    let advice = judgement.reasons.first().map(|worst| worst.advice()).unwrap_or_default();
+    if parts.is_empty() { advice.to_owned() } else { format!("{} ({advice})", parts.join("; ")) }
+}
+
+/// Why no leader is elected, as far as known.
+fn why(state: &ClusterView) -> String {
+    let mut all: Vec<String> = Vec::new();
+    for (index, row) in state.rows.iter().enumerate() {
+        let reasons = judgement_of(state, index);
+        for reason in [Reason::SlowDisk, Reason::PartialPartition, Reason::StorageUnavailable] {
+            if reasons.contains(&reason) {
+                all.push(format!("{} {}", row.name(), reason.code()));
+            }
+        }
+    }
+    all.extend(event_text::why_no_leader(&state.timeline));
+    if all.is_empty() { "the events show no reason".to_owned() } else { all.join("; ") }
+}
+
+fn judgement_of(state: &ClusterView, index: usize) -> std::collections::BTreeSet<Reason> {
+    state.judgement.of_node.get(&index).cloned().unwrap_or_default()
+}

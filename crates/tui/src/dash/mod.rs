@@ -1,0 +1,64 @@
+//! The dashboard: asks every node for its own status, and shows the answers.
+
+pub mod admin;
+pub(crate) mod choice;
+pub(crate) mod model;
+pub mod record;
+pub mod update;
+pub mod view;
+
+mod figures;
+mod head;
+mod history;
+mod keys;
+mod links;
+mod panes;
+mod player;
+mod run;
+mod shards;
+mod table;
+mod views;
+
+#[cfg(test)]
+mod tests;
+
+pub use run::{Setup, run};
+
+use rustchat_net::security::Security;
+use rustchat_net::survey;
+use rustchat_report::judge::Verdict;
+use std::time::Duration;
+use update::{Model, Msg, update};
+
+/// Asks every node once, including those learned from the answers, and shows them in a single
+/// frame. `time_limit` is the timeout for each node.
+pub async fn ask(addresses: Vec<String>, time_limit: Duration, security: Security) -> Model {
+    let rows = survey::ask_all(addresses, time_limit, Some(0), security).await;
+    let now_ms = rustchat_os::clock::now_ms();
+    let mut model = Model::new(rows.iter().map(|row| row.addr.clone()).collect(), now_ms);
+    for row in rows {
+        let addr = row.addr.clone();
+        let node_id = row.seat;
+        drop(update(&mut model, Msg::Answer(Box::new(row))));
+        // The ID of a node that does not answer comes from the other nodes.
+        if let Some(node) = model.state.nodes.iter_mut().find(|node| node.row.addr == addr) {
+            node.row.seat = node.row.seat.or(node_id);
+        }
+    }
+    drop(update(&mut model, Msg::Now(now_ms)));
+    model
+}
+
+/// The end of a recording, for a single frame.
+#[must_use]
+pub fn replayed(rounds: Vec<record::Round>) -> Model {
+    let mut player = player::Player::new(rounds);
+    let mut model = player.model();
+    player.finish(&mut model);
+    model
+}
+
+#[must_use]
+pub const fn verdict(model: &Model) -> Verdict {
+    model.state.judgement.verdict
+}

@@ -1,0 +1,142 @@
+//! Updates the dashboard. Pure: answers and the time arrive as messages.
+
+use super::admin::Action;
+use super::choice::ViewSettings;
+use super::keys::press;
+use super::model::ClusterView;
+use crossterm::event::KeyEvent;
+use rustchat_report::NodeReport;
+use rustchat_report::reason::Reason;
+
+/// Interval between two requests to a node, in milliseconds.
+const POLL_MS: u64 = 500;
+/// The interval while the leader is missing or in doubt: an election takes only milliseconds.
+const FAST_MS: u64 = 100;
+
+/// Input of [`update`].
+#[derive(Clone, Debug)]
+pub enum Msg {
+    /// The current Unix time in milliseconds.
+    Now(u64),
+    /// Like `Now`, and also asks the nodes that are due.
+    Poll(u64),
+    /// A node's answer, or why there is none.
+    Answer(Box<NodeReport>),
+    /// The result of a change to the cluster.
+    Acted(Result<String, String>),
+    /// The result of something else, such as saving the screen.
+    Notice(Result<String, String>),
+    Key(KeyEvent),
+}
+
+/// What the program does after an update.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// Ask the node at this address, and request its events after this ID.
+    Ask(String, u64),
+    Act(Action),
+    /// Write what is shown to a file.
+    Save,
+    Play(Play),
+    Quit,
+}
+
+/// A command to the player.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Play {
+    /// Pause or resume.
+    Toggle,
+    /// One round back.
+    Back,
+    /// One round forward.
+    Forward,
+}
+
+/// Progress of the player.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Replay {
+    /// Number of rounds played.
+    pub at: usize,
+    /// Number of rounds in the recording.
+    pub of: usize,
+    pub paused: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Model {
+    pub state: ClusterView,
+    /// The state when the screen was frozen.
+    pub frozen: Option<Box<ClusterView>>,
+    pub choice: ViewSettings,
+    /// Whether changes to the cluster are allowed.
+    pub admin: bool,
+    /// Whether the answers are recorded.
+    pub recording: bool,
+    /// Only while a recording is played.
+    pub replay: Option<Replay>,
+}
+
+impl Model {
+    #[must_use]
+    pub fn new(addresses: Vec<String>, now_ms: u64) -> Self {
+        Self {
+            state: ClusterView::new(addresses, now_ms),
+            frozen: None,
+            choice: ViewSettings::default(),
+            admin: false,
+            recording: false,
+            replay: None,
+        }
+    }
+
+    /// The state that is shown: the frozen one, if any.
+    #[must_use]
+    pub fn shown(&self) -> &ClusterView {
+        self.frozen.as_deref().unwrap_or(&self.state)
+    }
+}
+
+/// Changes the model and returns the effects.
+pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    match msg {
+        Msg::Now(now_ms) => {
+            model.state.refresh(now_ms);
+            Vec::new()
+        }
+        Msg::Poll(now_ms) => {
+            model.state.refresh(now_ms);
+            questions(&mut model.state, false)
+        }
+        Msg::Answer(row) => {
+            model.state.answer(*row);
+            questions(&mut model.state, true)
+        }
+        Msg::Acted(result) | Msg::Notice(result) => {
+            let good = result.is_ok();
+            model.choice.notice = Some((result.unwrap_or_else(|why| why), good));
+            Vec::new()
+        }
+        Msg::Key(key) => press(model, key),
+    }
+}
+
+/// Asks nodes that have no request in progress: those that are due, or with `new` only those that
+/// were never asked.
+fn questions(state: &mut ClusterView, new: bool) -> Vec<Effect> {
+    let is_changing = state.nodes.iter().any(|node| !node.transient_roles.is_empty());
+    // A node that others have just lost may be dead, which its old answer does not show.
+    let unsure = state.judgement.reasons.contains(&Reason::PartialPartition);
+    let quick = state.judgement.leader.is_none() || is_changing || unsure;
+    let pause = if quick { FAST_MS } else { POLL_MS };
+    let now_ms = state.now_ms;
+    let mut asks = Vec::new();
+    for node in state.nodes.iter_mut().filter(|node| !node.asking) {
+        let due = node.asked_ms == 0 || node.asked_ms + pause <= now_ms;
+        if if new { node.is_new() && node.asked_ms == 0 } else { due } {
+            (node.asking, node.asked_ms) = (true, now_ms);
+            let after = node.row.seat.and_then(|node_id| state.timeline.last_id(node_id));
+            asks.push(Effect::Ask(node.row.addr.clone(), after.unwrap_or(0)));
+        }
+    }
+    asks
+}

@@ -1,0 +1,214 @@
+//! Puts the dashboard together. The same lines are drawn on the terminal or written as plain text.
+
+use super::choice::View;
+use super::figures::{StyledLine, one};
+use super::keys::{KEYS, When, is_active};
+use super::update::Model;
+use super::{admin, head, links, panes, shards, table, views};
+use crate::theme::{Role, Theme};
+use crate::{cells, paint};
+use ratatui::Frame;
+
+/// Smallest supported screen.
+const SMALLEST: (usize, usize) = (40, 8);
+/// Events in the plain text.
+const PLAIN_EVENTS: usize = 12;
+/// The timeline gets this many lines before anything else is shown below the nodes.
+const TIMELINE: usize = 4;
+/// Lines of the curves and the leader strip, with the blank ones around them.
+const CHARTS: usize = 6;
+
+pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
+    let area = frame.area();
+    let buf = frame.buffer_mut();
+    let lines = screen(model, usize::from(area.width), usize::from(area.height));
+    for (y, line) in (area.top()..area.bottom()).zip(lines) {
+        let mut x = area.x;
+        for (text, role) in line {
+            x = paint::put(buf, area, (x, y), &text, theme.style(role));
+        }
+    }
+    if theme.ascii {
+        paint::ascii(buf);
+    }
+}
+
+/// The dashboard as plain text of any length, for `--once` and for files.
+#[must_use]
+pub fn plain(model: &Model, width: usize) -> String {
+    let mut lines = head::lines(model, width);
+    lines.push(StyledLine::new());
+    lines.extend(table::lines(model, width));
+    lines.extend(shards::summary(model.shown(), width));
+    lines.extend(shards::servers(model.shown(), width));
+    lines.extend(links::panel(model.shown(), width));
+    lines.push(StyledLine::new());
+    // Curves need more than one sample.
+    if model.shown().history.seconds.len() > 1 {
+        lines.extend(panes::curves(model.shown(), width));
+    }
+    lines.extend(panes::strip(model, width));
+    lines.extend(panes::timeline(model, width, PLAIN_EVENTS));
+    let line = |line: StyledLine| {
+        let text: String = line.into_iter().map(|(text, _)| text).collect();
+        format!("{}\n", rustchat_chat::text::printable(text.trim_end()))
+    };
+    lines.into_iter().map(line).collect()
+}
+
+/// The lines of a screen of this size.
+#[must_use]
+pub fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+    if width < SMALLEST.0 || height < SMALLEST.1 {
+        let text = format!("Terminal too small: needs {}×{}", SMALLEST.0, SMALLEST.1);
+        return vec![one(cells::clip(&text, width), Role::Warning)];
+    }
+    let mut lines = head::lines(model, width);
+    let room = height.saturating_sub(lines.len() + 1);
+    lines.extend(body(model, width, room));
+    lines.resize(height - 1, StyledLine::new());
+    lines.push(foot(model, width));
+    lines
+}
+
+fn body(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
+    let state = model.shown();
+    let choice = &model.choice;
+    if choice.help {
+        return help(model);
+    }
+    if choice.dialog.is_some() {
+        return dialog(model);
+    }
+    let mut lines = match choice.view {
+        View::Timeline => panes::timeline(model, width, room),
+        View::Matrix => views::matrix(state),
+        View::Links => links::all(state, width),
+        View::Sessions => views::sessions(state),
+        View::Shards => shards::all(state, width),
+        View::Nodes => nodes(model, width, room),
+    };
+    lines.truncate(room);
+    lines
+}
+
+/// The nodes, and below them whatever fits.
+fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
+    let state = model.shown();
+    let mut lines = table::lines(model, width);
+    if lines.len() > room {
+        return scrolled(model, lines, room);
+    }
+    if model.choice.detail {
+        let index = model.choice.marked(state);
+        lines.push(StyledLine::new());
+        lines.extend(index.map_or_else(Vec::new, |index| views::detail(state, index)));
+        return lines;
+    }
+    let panels = [
+        (links::panel(state, width), TIMELINE),
+        (shards::summary(state, width), TIMELINE),
+        (shards::servers(state, width), TIMELINE + CHARTS),
+    ];
+    for (panel, reserved) in panels {
+        if lines.len() + panel.len() + reserved <= room {
+            lines.extend(panel);
+        }
+    }
+    let mut rest = room - lines.len();
+    let mut below = Vec::new();
+    let mut take = |more: Vec<StyledLine>| {
+        if rest >= more.len() + TIMELINE {
+            rest -= more.len();
+            below.push(more);
+        }
+    };
+    take(vec![StyledLine::new()]);
+    take(panes::strip(model, width));
+    take(panes::curves(state, width));
+    take(vec![StyledLine::new()]);
+    // The curves go above the strip, and the blank lines around both.
+    let order: &[usize] = match below.len() {
+        4 => &[0, 2, 1, 3],
+        3 => &[0, 2, 1],
+        _ => &[0, 1],
+    };
+    for at in order {
+        lines.extend(below.get(*at).cloned().unwrap_or_default());
+    }
+    lines.extend(panes::timeline(model, width, rest));
+    lines
+}
+
+/// The heading, and the nodes around the marked one.
+fn scrolled(model: &Model, mut lines: Vec<StyledLine>, room: usize) -> Vec<StyledLine> {
+    let state = model.shown();
+    let indexes = model.choice.visible_nodes(state);
+    let marked = model.choice.marked(state);
+    let at = indexes.iter().position(|index| Some(*index) == marked).unwrap_or(0);
+    let shown = room.saturating_sub(1);
+    let first = (at + 1).saturating_sub(shown);
+    lines.drain(1..=first.min(lines.len() - 1)).for_each(drop);
+    lines
+}
+
+fn help(model: &Model) -> Vec<StyledLine> {
+    let mut lines = vec![one(" KEYS  (? or Esc closes)", Role::Title)];
+    for (keys, what, when) in KEYS {
+        if is_active(model, when) {
+            let keys = super::figures::pad(&keys.join(" "), 8);
+            lines.push(vec![(format!(" {keys}"), Role::Title), (what.to_owned(), Role::Text)]);
+        }
+    }
+    lines
+}
+
+fn dialog(model: &Model) -> Vec<StyledLine> {
+    let Some(dialog) = &model.choice.dialog else { return Vec::new() };
+    let mut lines =
+        vec![StyledLine::new(), one(format!(" {}", dialog.action.title()), Role::Title)];
+    // A change depends on the current state, even if the screen is frozen.
+    for (text, warns) in admin::consequence(&model.state, dialog.action) {
+        let role = if warns { Role::Error } else { Role::Text };
+        lines.push(one(format!("   {text}"), role));
+    }
+    lines.push(StyledLine::new());
+    let name = format!("n{}", dialog.action.node_id());
+    lines.push(vec![
+        (format!(" Type {name} and press Enter, or Esc to cancel: "), Role::Text),
+        (format!("{}_", dialog.typed), Role::Warning),
+    ]);
+    lines
+}
+
+/// The bottom line: the last result, the active options, or some keys.
+fn foot(model: &Model, width: usize) -> StyledLine {
+    let choice = &model.choice;
+    if let Some((text, good)) = &choice.notice {
+        let role = if *good { Role::Good } else { Role::Warning };
+        return one(cells::clip(&format!(" {text}"), width), role);
+    }
+    if choice.typing {
+        return vec![(" / ".into(), Role::Title), (format!("{}_", choice.filter), Role::Text)];
+    }
+    let mut chosen = String::new();
+    if !choice.filter.is_empty() {
+        chosen += &format!(" filter {:?}", choice.filter);
+    }
+    if choice.sort != super::choice::Sort::NodeId {
+        chosen += &format!(" sorted by {}", choice.sort.word());
+    }
+    if choice.faults {
+        chosen += " problems only";
+    }
+    if choice.wide {
+        chosen += " wide: h l scroll";
+    }
+    let replay = if model.replay.is_some() { "  Space ← → play" } else { "" };
+    let last = if is_active(model, When::Sharded) { 6 } else { 5 };
+    let keys = format!(
+        "  q quit  ? help  Enter detail  Tab pane  1-{last} views  / filter  f freeze{replay}"
+    );
+    let room = width.saturating_sub(cells::width(&chosen));
+    vec![(chosen, Role::Warning), (cells::clip(&keys, room), Role::Dim)]
+}

@@ -1,0 +1,4 @@
+//! Fuzz tests for the decoders.
+
+mod state;
+mod wire;

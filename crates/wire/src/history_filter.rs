@@ -1,0 +1,245 @@
+//! Searches encoded history. Only values with a message that matches are decoded.
+
+use super::{WireError, convert, pb, stored};
+use bytes::{Buf, Bytes};
+use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
+use rustchat_chat::ids::UserId;
+use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::search::Pattern;
+
+/// Field numbers from `proto/types.proto`.
+mod field {
+    /// `Runs.runs`.
+    pub(super) const RUNS: u32 = 1;
+    /// `Run.sender`.
+    pub(super) const SENDER: u32 = 4;
+    /// `Run.bodies`.
+    pub(super) const BODIES: u32 = 9;
+    /// `Body.kind`.
+    pub(super) const KIND: u32 = 1;
+    /// `Body.data`.
+    pub(super) const DATA: u32 = 2;
+    /// `Body.refers_to`.
+    pub(super) const REFERS_TO: u32 = 3;
+}
+
+/// What to look for in the history. Only texts match, also those of edits.
+#[derive(Clone, Debug, Default)]
+pub struct Probe {
+    pattern: Pattern,
+    /// If set, only this sender's messages match. Also holds the ID as it is encoded in a run.
+    sender: Option<(UserId, Bytes)>,
+}
+
+impl Probe {
+    /// Looks for texts that contain all words, of this sender or of everybody.
+    #[must_use]
+    pub fn new(pattern: Pattern, sender: Option<UserId>) -> Self {
+        let sender = sender.map(|user| (user, convert::write(&pb::UserId::from(&user))));
+        Self { pattern, sender }
+    }
+
+    #[must_use]
+    pub const fn pattern(&self) -> &Pattern {
+        &self.pattern
+    }
+
+    #[must_use]
+    pub fn sender(&self) -> Option<UserId> {
+        self.sender.as_ref().map(|(user, _)| *user)
+    }
+
+    /// The messages of an encoded `Runs` that match, each as a run of its own, in order. `space` is
+    /// a scratch buffer; reuse it for the next value.
+    pub fn find(&self, value: &[u8], space: &mut String) -> Result<Vec<Run>, WireError> {
+        // An unreadable value is decoded anyway, so that the decoder reports the error.
+        if self.may_match(value, space) == Some(false) {
+            return Ok(Vec::new());
+        }
+        let (runs, _) = stored::decode_runs(Bytes::copy_from_slice(value))?;
+        Ok(runs.into_iter().flat_map(|run| self.matches(run, space)).collect())
+    }
+
+    /// The messages of a run that match, each as a run of its own.
+    #[must_use]
+    pub fn matches(&self, mut run: Run, space: &mut String) -> Vec<Run> {
+        if self.sender().is_some_and(|sender| sender != run.sender) {
+            return Vec::new();
+        }
+        let bodies = std::mem::take(&mut run.bodies);
+        let found = (0..)
+            .zip(&bodies)
+            .filter(|(_, body)| is_text(body.kind.into(), body.refers_to.is_some()))
+            .filter(|(_, body)| self.pattern.matches(&body.data, space));
+        let alone = found.map(|(offset, body)| Run {
+            first_seq: run.first_seq + offset,
+            first_number: run.first_number + offset,
+            // A slice would keep the whole value in memory.
+            bodies: vec![Body { data: Bytes::copy_from_slice(&body.data), ..body.clone() }],
+            ..run.clone()
+        });
+        alone.collect()
+    }
+
+    /// Whether a message in an encoded `Runs` matches; `None` if that is unreadable.
+    fn may_match(&self, mut runs: &[u8], space: &mut String) -> Option<bool> {
+        while runs.has_remaining() {
+            if let (field::RUNS, Value::Bytes(run)) = next(&mut runs)?
+                && self.run_may_match(run, space)?
+            {
+                return Some(true);
+            }
+        }
+        Some(false)
+    }
+
+    fn run_may_match(&self, mut run: &[u8], space: &mut String) -> Option<bool> {
+        while run.has_remaining() {
+            match next(&mut run)? {
+                // The sender comes before the bodies.
+                (field::SENDER, Value::Bytes(user))
+                    if self.sender.as_ref().is_some_and(|(_, sender)| sender != user) =>
+                {
+                    return Some(false);
+                }
+                (field::BODIES, Value::Bytes(body)) if self.body_matches(body, space)? => {
+                    return Some(true);
+                }
+                _ => {}
+            }
+        }
+        Some(false)
+    }
+
+    fn body_matches(&self, mut body: &[u8], space: &mut String) -> Option<bool> {
+        let mut kind = 0;
+        let mut refers = false;
+        let mut data: &[u8] = &[];
+        while body.has_remaining() {
+            match next(&mut body)? {
+                (field::KIND, Value::Number(number)) => kind = number,
+                (field::DATA, Value::Bytes(bytes)) => data = bytes,
+                (field::REFERS_TO, _) => refers = true,
+                _ => {}
+            }
+        }
+        Some(is_text(kind, refers) && self.pattern.matches(data, space))
+    }
+}
+
+/// False if an encoded `Runs` has neither an edit nor a reaction.
+#[must_use]
+pub fn may_have_subjects(runs: &[u8]) -> bool {
+    let is_kind = |kind| kind == u64::from(KIND_EDIT) || kind == u64::from(KIND_REACTION);
+    has_kind(runs, &[field::RUNS, field::BODIES], &is_kind) != Some(false)
+}
+
+/// Whether a body at the end of this path of fields has such a kind; `None` if it is unreadable.
+fn has_kind(mut message: &[u8], path: &[u32], is_kind: &impl Fn(u64) -> bool) -> Option<bool> {
+    while message.has_remaining() {
+        let is_found = match (next(&mut message)?, path.split_first()) {
+            ((number, Value::Bytes(inner)), Some((wanted, rest))) if number == *wanted => {
+                has_kind(inner, rest, is_kind)?
+            }
+            ((field::KIND, Value::Number(kind)), None) => is_kind(kind),
+            _ => false,
+        };
+        if is_found {
+            return Some(true);
+        }
+    }
+    Some(false)
+}
+
+/// Whether the body is a text, or the new text of the message that it refers to.
+fn is_text(kind: u64, refers: bool) -> bool {
+    kind == u64::from(KIND_TEXT) || (kind == u64::from(KIND_EDIT) && refers)
+}
+
+/// The value of an encoded field.
+enum Value<'a> {
+    Number(u64),
+    Bytes(&'a [u8]),
+    /// Of a type that no searched field has.
+    Other,
+}
+
+/// Takes the next field from an encoded message: its number and value.
+fn next<'a>(message: &mut &'a [u8]) -> Option<(u32, Value<'a>)> {
+    let (number, kind) = decode_key(message).ok()?;
+    let value = match kind {
+        WireType::Varint => Value::Number(decode_varint(message).ok()?),
+        WireType::LengthDelimited => {
+            let length = usize::try_from(decode_varint(message).ok()?).ok()?;
+            let (value, rest) = message.split_at_checked(length)?;
+            *message = rest;
+            Value::Bytes(value)
+        }
+        _ => {
+            skip_field(kind, number, message, DecodeContext::default()).ok()?;
+            Value::Other
+        }
+    };
+    Some((number, value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::random;
+    use crate::stored::encode_runs;
+    use rand::Rng;
+    use rustchat_chat::scripts::seeds;
+
+    const WORDS: [&str; 6] = ["disk", "Disk full", "the RÉSUMÉ", "resume", "日本", ""];
+
+    #[test]
+    fn probing_finds_the_same_as_full_decoding() {
+        let mut space = String::new();
+        let mut found = 0;
+        seeds(2_000, |rng| {
+            let conversation = random::conversation(rng);
+            let first_seq = random::number(rng);
+            let mut runs = random::runs(rng, conversation, first_seq);
+            for body in runs.iter_mut().flat_map(|run| &mut run.bodies) {
+                body.kind = rng.random_range(0..4);
+                body.data = Bytes::from_static(WORDS[rng.random_range(0..WORDS.len())].as_bytes());
+            }
+            let value = encode_runs(&runs, 7);
+            let has_edit = runs.iter().flat_map(|run| &run.bodies).any(|b| b.kind == KIND_EDIT);
+            assert_eq!(may_have_subjects(&value), has_edit);
+            let sender = rng.random_bool(0.5).then(|| runs[rng.random_range(0..runs.len())].sender);
+            let words = [WORDS[rng.random_range(0..WORDS.len() - 1)].to_owned()];
+            let words = if rng.random_bool(0.8) { &words[..] } else { &[] };
+            let probe = Probe::new(Pattern::new(words).unwrap(), sender);
+            let expected: Vec<Run> =
+                runs.into_iter().flat_map(|run| probe.matches(run, &mut space)).collect();
+            let any = Some(!expected.is_empty());
+            assert_eq!(probe.may_match(&value, &mut space), any, "{words:?} of {sender:?}");
+            found += expected.len();
+            assert_eq!(probe.find(&value, &mut space), Ok(expected));
+        });
+        assert!(found > 100 || std::env::var_os("RUSTCHAT_SEED").is_some(), "{found}");
+    }
+
+    #[test]
+    fn each_match_keeps_its_place_and_damage_is_an_error() {
+        let mut space = String::new();
+        seeds(200, |rng| {
+            let conversation = random::conversation(rng);
+            let mut runs = random::runs(rng, conversation, 5);
+            for (at, body) in runs.iter_mut().flat_map(|run| &mut run.bodies).enumerate() {
+                *body = Body::text(format!("message {at}"));
+            }
+            let value = encode_runs(&runs, 7);
+            let all = Probe::default().find(&value, &mut space).unwrap();
+            for (at, run) in all.iter().enumerate() {
+                assert_eq!(run.bodies[0], Body::text(format!("message {at}")));
+                assert_eq!(run.first_seq, 5 + at as u64);
+            }
+            let ids = runs.iter().flat_map(|run| (0..run.count()).map(|k| run.id(k)));
+            assert!(ids.eq(all.iter().map(|run| run.id(0))));
+        });
+        assert!(Probe::default().find(&[0x0a, 0x7f], &mut space).is_err());
+    }
+}

@@ -1,0 +1,25 @@
+//! Encodes and decodes commands, the items of a log entry, and converts the rows of the store.
+
+mod accounts;
+mod commands;
+mod rows;
+mod shards;
+pub(super) mod space;
+
+use super::{WireError, convert, pb};
+use bytes::Bytes;
+use rustchat_chat::command::Command;
+
+/// Encodes a command. Its bodies are copied only here.
+#[must_use]
+pub fn encode_command(command: &Command) -> Bytes {
+    convert::write(&pb::Command::from(command))
+}
+
+/// Decodes a command; bodies share `bytes`.
+///
+/// # Errors
+/// [`WireError::Unknown`] for a command of a newer version: the server must stop, not skip it.
+pub fn decode_command(bytes: Bytes) -> Result<Command, WireError> {
+    convert::read::<pb::Command>(bytes)?.try_into()
+}

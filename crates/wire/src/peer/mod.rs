@@ -1,0 +1,487 @@
+//! The frames between servers of one cluster: the hello, and fragments of messages.
+
+pub mod export;
+pub mod history;
+pub mod progress;
+pub mod quarantine;
+
+use super::message::ServerAddress;
+use super::{WireError, convert, pb};
+use bytes::Bytes;
+use prost::Message as _;
+use rustchat_chat::ids::ClusterId;
+use rustchat_chat::limits;
+use std::fmt;
+
+/// Part of each refusal of a stale data directory. Servers of version 0.1.0 recognise such a
+/// refusal by these words, and send no code.
+pub const REJOIN_HINT: &str = "start it with --rejoin";
+
+/// Feature bit of a hello: the server knows [`MessageKind::Presence`]. Older servers close the
+/// connection when they receive a kind that they do not know.
+pub const PRESENCE: u64 = 1;
+/// Feature bit of a hello: the server knows [`Lane::Read`], [`Lane::Bulk`] and their messages.
+pub const REQUESTS: u64 = 2;
+
+/// Why a server refuses the connection of another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HelloRefusal {
+    /// For the administrators of both servers.
+    pub text: String,
+    /// Only a new data directory resolves it, so the refused server stops.
+    pub stale_data: bool,
+}
+
+impl HelloRefusal {
+    /// A refusal that only a new data directory resolves. The text contains [`REJOIN_HINT`].
+    #[must_use]
+    pub const fn stale_data(text: String) -> Self {
+        Self { text, stale_data: true }
+    }
+
+    const fn code(&self) -> u32 {
+        if self.stale_data { 2 } else { 1 }
+    }
+
+    fn decode(code: u32, text: String) -> Option<Self> {
+        let stale_data = match code {
+            0 if text.is_empty() => return None,
+            0 => text.contains(REJOIN_HINT),
+            code => code == 2,
+        };
+        Some(Self { text, stale_data })
+    }
+}
+
+impl From<String> for HelloRefusal {
+    fn from(text: String) -> Self {
+        Self { text, stale_data: false }
+    }
+}
+
+impl From<&str> for HelloRefusal {
+    fn from(text: &str) -> Self {
+        text.to_owned().into()
+    }
+}
+
+impl fmt::Display for HelloRefusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.text.fmt(f)
+    }
+}
+
+/// The first frame of a connection between servers, in each direction.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PeerHello {
+    /// Lowest protocol version that it speaks.
+    pub min: u32,
+    /// Highest protocol version that it speaks.
+    pub max: u32,
+    /// Bits: [`PRESENCE`], [`REQUESTS`].
+    pub features: u64,
+    /// Highest format of the replicated state that it knows. 0 from version 0.1.0, which knows 1.
+    pub format: u32,
+    /// `None` while it does not know its cluster.
+    pub cluster: Option<ClusterId>,
+    /// The cluster's generation; 0 while unknown.
+    pub generation: u64,
+    /// Its node ID in `nodes.conf`.
+    pub node_id: u32,
+    /// Its Raft ID: node ID + 1000 · g, where g rises with each new data directory.
+    pub raft_id: u64,
+    /// Created with its data directory.
+    pub incarnation: [u8; 16],
+    /// Hash of its `nodes.conf`: the cluster's name and all servers' addresses.
+    pub membership_digest: Bytes,
+    /// Its log, vote and state are empty.
+    pub pristine: bool,
+    pub cluster_name: String,
+    /// The node ID that it expects the receiver to have.
+    pub to_node_id: u32,
+    /// Highest log index that the receiver has acknowledged to it.
+    pub acknowledged: u64,
+    /// Asks to be admitted as a learner under a new Raft ID.
+    pub rejoin: bool,
+    /// Why it refuses the connection; `None` if it accepts.
+    pub refusal: Option<HelloRefusal>,
+    pub address: ServerAddress,
+}
+
+/// The lanes of a connection. The numbers are part of the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Lane {
+    /// Small and urgent: heartbeats, votes, quorum reads.
+    Control = 0,
+    /// Log entries.
+    Log = 1,
+    /// Commands on their way to the leader.
+    Forward = 2,
+    /// Snapshots, and who is online.
+    Snapshot = 3,
+    /// Short requests, such as for a page of history.
+    Read = 4,
+    /// History that is searched or copied.
+    Bulk = 5,
+}
+
+impl Lane {
+    pub const COUNT: usize = 6;
+    /// All lanes, in the order of their numbers.
+    pub const ALL: [Self; Self::COUNT] =
+        [Self::Control, Self::Log, Self::Forward, Self::Snapshot, Self::Read, Self::Bulk];
+    /// All lanes, the most urgent first.
+    pub const BY_PRIORITY: [Self; Self::COUNT] =
+        [Self::Control, Self::Log, Self::Forward, Self::Read, Self::Snapshot, Self::Bulk];
+
+    /// Credit in each direction: bytes of requests that may be in flight or waiting, including
+    /// `limits::PEER_FRAGMENT_COST` for each fragment. The longest message fits.
+    #[must_use]
+    pub const fn window(self) -> usize {
+        match self {
+            Self::Control => limits::PEER_CONTROL_BYTES,
+            _ => limits::PEER_LANE_BYTES,
+        }
+    }
+
+    fn from_wire(number: u32) -> Result<Self, WireError> {
+        let at = usize::try_from(number).ok().and_then(|n| Self::ALL.get(n));
+        at.copied().ok_or(WireError::Unknown("lane"))
+    }
+}
+
+/// The kind of a message between servers. The numbers are part of the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum MessageKind {
+    /// Log entries for a follower.
+    Append = 1,
+    /// An append without entries, in a lane where it does not wait behind entries.
+    Heartbeat = 2,
+    /// Requests a vote.
+    Vote = 3,
+    /// Asks whether a vote would be granted.
+    PreVote = 4,
+    /// Tells a follower to start an election at once, to transfer the leadership.
+    TransferLeader = 5,
+    /// Requests the index of a quorum read.
+    ReadIndex = 6,
+    /// Commands for the leader.
+    Forward = 7,
+    /// Starts the transfer of a snapshot.
+    SnapshotOffer = 8,
+    /// A page of a snapshot.
+    SnapshotRows = 9,
+    /// Reserved. No server sends it.
+    SnapshotDone = 10,
+    /// Asks the leader to admit the sender to the cluster.
+    Admit = 11,
+    /// A request of an administrator.
+    Order = 12,
+    /// Who is online at the sender: a [`PeerPresence`](super::presence::PeerPresence), without an
+    /// answer. Sent only to servers with the feature [`PRESENCE`].
+    Presence = 13,
+    /// Requests history that a client waits for.
+    Read = 14,
+    /// Requests history that is searched or copied.
+    Bulk = 15,
+    /// Requests history for a snapshot or a backup.
+    Export = 16,
+    /// Asks how far the server has applied the log.
+    Progress = 17,
+    /// Asks about a log entry that the sender cannot apply.
+    Quarantine = 18,
+}
+
+impl MessageKind {
+    pub const ALL: [Self; 18] = [
+        Self::Append,
+        Self::Heartbeat,
+        Self::Vote,
+        Self::PreVote,
+        Self::TransferLeader,
+        Self::ReadIndex,
+        Self::Forward,
+        Self::SnapshotOffer,
+        Self::SnapshotRows,
+        Self::SnapshotDone,
+        Self::Admit,
+        Self::Order,
+        Self::Presence,
+        Self::Read,
+        Self::Bulk,
+        Self::Export,
+        Self::Progress,
+        Self::Quarantine,
+    ];
+
+    /// The lane in which it is sent.
+    #[must_use]
+    pub const fn lane(self) -> Lane {
+        match self {
+            Self::Heartbeat
+            | Self::Vote
+            | Self::PreVote
+            | Self::TransferLeader
+            | Self::ReadIndex
+            | Self::Admit
+            | Self::Order => Lane::Control,
+            Self::Append => Lane::Log,
+            Self::Forward => Lane::Forward,
+            Self::Read | Self::Progress | Self::Quarantine => Lane::Read,
+            Self::Bulk | Self::Export => Lane::Bulk,
+            Self::SnapshotOffer | Self::SnapshotRows | Self::SnapshotDone | Self::Presence => {
+                Lane::Snapshot
+            }
+        }
+    }
+
+    fn from_wire(number: u32) -> Result<Self, WireError> {
+        let known = Self::ALL.into_iter().find(|kind| *kind as u32 == number);
+        known.ok_or(WireError::Unknown("kind of message between servers"))
+    }
+}
+
+/// A frame after the hello: a fragment of a message, a ping, its answer, or credit alone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerFrame {
+    /// `Control` if there is no message.
+    pub lane: Lane,
+    /// `None` if there is no message; a `call` other than 0 is a ping then.
+    pub kind: Option<MessageKind>,
+    /// The number of the request; 0 if no answer is wanted.
+    pub call: u64,
+    /// This is the answer to that request.
+    pub answer: bool,
+    /// Further fragments of this message follow in this lane.
+    pub more: bool,
+    /// Credit that the sender of this frame returns for a lane, in bytes.
+    pub credit: Option<(Lane, u32)>,
+    /// The fragment.
+    pub payload: Bytes,
+    /// The condition of the sender, with a ping and its answer. Older versions do not report it.
+    pub said: Option<PeerReport>,
+}
+
+/// A server's condition, which it reports with every ping.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeerReport {
+    /// Its clock, in milliseconds of UNIX time; never 0.
+    pub now_ms: u64,
+    /// Its disk space: 1 if there is enough, 2 if only the reserve is left, 3 if that is nearly
+    /// used up.
+    pub room: u32,
+}
+
+impl PeerHello {
+    /// Whether the server knows this kind of message.
+    #[must_use]
+    pub fn knows(&self, kind: MessageKind) -> bool {
+        match (kind, kind.lane()) {
+            (MessageKind::Presence, _) => self.features & PRESENCE != 0,
+            (_, Lane::Read | Lane::Bulk) => self.features & REQUESTS != 0,
+            _ => true,
+        }
+    }
+
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::PeerHello {
+            min: self.min,
+            max: self.max,
+            features: self.features,
+            format: self.format,
+            cluster: self.cluster.map_or_else(Bytes::new, |id| convert::bytes(&id.0)),
+            generation: self.generation,
+            seat: self.node_id,
+            raft_id: self.raft_id,
+            incarnation: convert::bytes(&self.incarnation),
+            membership_digest: self.membership_digest.clone(),
+            pristine: self.pristine,
+            cluster_name: self.cluster_name.clone(),
+            to_seat: self.to_node_id,
+            acknowledged: self.acknowledged,
+            rejoin: self.rejoin,
+            refusal: self.refusal.as_ref().map(|why| why.text.clone()).unwrap_or_default(),
+            refusal_code: self.refusal.as_ref().map_or(0, HelloRefusal::code),
+            address: Some((&self.address).into()),
+        })
+    }
+
+    pub fn decode(payload: &[u8]) -> Result<Self, WireError> {
+        let hello = pb::PeerHello::decode(payload).map_err(malformed)?;
+        Ok(Self {
+            min: hello.min,
+            max: hello.max,
+            features: hello.features,
+            format: hello.format,
+            cluster: convert::cluster_or_none(&hello.cluster)?,
+            generation: hello.generation,
+            node_id: hello.seat,
+            raft_id: hello.raft_id,
+            incarnation: convert::fixed(&hello.incarnation, "incarnation")?,
+            membership_digest: hello.membership_digest,
+            pristine: hello.pristine,
+            cluster_name: hello.cluster_name,
+            to_node_id: hello.to_seat,
+            acknowledged: hello.acknowledged,
+            rejoin: hello.rejoin,
+            refusal: HelloRefusal::decode(hello.refusal_code, hello.refusal),
+            address: hello.address.unwrap_or_default().try_into()?,
+        })
+    }
+}
+
+impl PeerFrame {
+    #[must_use]
+    pub fn encode(self) -> Bytes {
+        let (credit_lane, credit) = self.credit.map_or((0, 0), |(lane, n)| (lane as u32, n));
+        convert::write(&pb::PeerFrame {
+            lane: self.lane as u32,
+            kind: self.kind.map_or(0, |kind| kind as u32),
+            call: self.call,
+            answer: self.answer,
+            more: self.more,
+            credit_lane,
+            credit,
+            payload: self.payload,
+            now_ms: self.said.map_or(0, |said| said.now_ms),
+            room: self.said.map_or(0, |said| said.room),
+        })
+    }
+
+    /// Decodes the payload of a frame. Copies the fragment, so that a small message does not keep a
+    /// large read buffer in memory.
+    pub fn decode(payload: &[u8]) -> Result<Self, WireError> {
+        let frame = pb::PeerFrame::decode(payload).map_err(malformed)?;
+        let lane = Lane::from_wire(frame.lane)?;
+        let kind = match frame.kind {
+            0 => None,
+            number => Some(MessageKind::from_wire(number)?),
+        };
+        let expected = kind.map_or(Lane::Control, MessageKind::lane);
+        if lane != expected {
+            return Err(WireError::Field("lane for its kind"));
+        }
+        if kind.is_none() && (frame.more || !frame.payload.is_empty()) {
+            return Err(WireError::Field("payload without a kind"));
+        }
+        let credit = match frame.credit {
+            0 => None,
+            bytes => Some((Lane::from_wire(frame.credit_lane)?, bytes)),
+        };
+        Ok(Self {
+            lane,
+            kind,
+            call: frame.call,
+            answer: frame.answer,
+            more: frame.more,
+            credit,
+            payload: frame.payload,
+            said: (frame.now_ms != 0)
+                .then_some(PeerReport { now_ms: frame.now_ms, room: frame.room }),
+        })
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "the shape of map_err")]
+fn malformed(error: prost::DecodeError) -> WireError {
+    WireError::Malformed(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hello() -> PeerHello {
+        PeerHello {
+            min: 1,
+            max: 2,
+            features: 3,
+            format: 2,
+            cluster: Some(ClusterId([4; 16])),
+            generation: 5,
+            node_id: 6,
+            raft_id: 1006,
+            incarnation: [7; 16],
+            membership_digest: Bytes::from_static(b"digest"),
+            pristine: true,
+            cluster_name: "west".into(),
+            to_node_id: 8,
+            acknowledged: 9,
+            rejoin: true,
+            refusal: Some("no".into()),
+            address: ServerAddress { seat: 6, host: "h".into(), client: 10, peer: 11 },
+        }
+    }
+
+    #[test]
+    fn a_hello_is_read_as_written() {
+        for hello in [hello(), PeerHello { cluster: None, refusal: None, ..hello() }] {
+            let payload = hello.encode();
+            assert!(payload.len() < limits::FRAME_BEFORE_LOGIN);
+            assert_eq!(PeerHello::decode(&payload), Ok(hello));
+        }
+    }
+
+    #[test]
+    fn a_frame_is_read_as_written() {
+        for kind in MessageKind::ALL {
+            let frame = PeerFrame {
+                lane: kind.lane(),
+                kind: Some(kind),
+                call: u64::MAX,
+                answer: true,
+                more: true,
+                credit: Some((Lane::Snapshot, u32::MAX)),
+                payload: vec![1; limits::PEER_FRAGMENT].into(),
+                said: Some(PeerReport { now_ms: u64::MAX, room: u32::MAX }),
+            };
+            let payload = frame.clone().encode();
+            assert!(payload.len() <= limits::FRAME_PEER);
+            assert_eq!(PeerFrame::decode(&payload), Ok(frame));
+        }
+    }
+
+    #[test]
+    fn refusals_of_stale_data_are_understood_with_and_without_a_code() {
+        let decoded = |code, text: &str| HelloRefusal::decode(code, text.to_owned());
+        assert_eq!(decoded(0, ""), None);
+        assert!(decoded(0, "the node was replaced: start it with --rejoin").unwrap().stale_data);
+        assert!(!decoded(0, "it belongs to another cluster").unwrap().stale_data);
+        assert!(!decoded(1, "do not start it with --rejoin").unwrap().stale_data);
+        assert!(decoded(2, "its data is old").unwrap().stale_data);
+        let refused =
+            PeerHello { refusal: Some(HelloRefusal::stale_data("old".into())), ..hello() };
+        assert_eq!(PeerHello::decode(&refused.encode()), Ok(refused));
+    }
+
+    #[test]
+    fn malformed_input_is_refused() {
+        let encoded = |frame: pb::PeerFrame| frame.encode_to_vec();
+        let kind = MessageKind::Append as u32;
+        for (frame, error) in [
+            (pb::PeerFrame { lane: 6, ..Default::default() }, WireError::Unknown("lane")),
+            (
+                pb::PeerFrame { kind: 99, ..Default::default() },
+                WireError::Unknown("kind of message between servers"),
+            ),
+            (
+                pb::PeerFrame { kind, lane: 0, ..Default::default() },
+                WireError::Field("lane for its kind"),
+            ),
+            (
+                pb::PeerFrame { more: true, ..Default::default() },
+                WireError::Field("payload without a kind"),
+            ),
+            (
+                pb::PeerFrame { credit: 1, credit_lane: 9, ..Default::default() },
+                WireError::Unknown("lane"),
+            ),
+        ] {
+            assert_eq!(PeerFrame::decode(&encoded(frame)), Err(error));
+        }
+        let bad = pb::PeerHello { incarnation: Bytes::from_static(b"short"), ..Default::default() };
+        assert_eq!(PeerHello::decode(&bad.encode_to_vec()), Err(WireError::Field("incarnation")));
+        assert!(matches!(PeerFrame::decode(&[0xff; 9]), Err(WireError::Malformed(_))));
+    }
+}

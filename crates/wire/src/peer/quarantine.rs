@@ -1,0 +1,38 @@
+//! How servers ask each other about a log entry that they cannot apply.
+
+use crate::{WireError, convert, pb};
+use bytes::Bytes;
+
+/// A server's result for an entry, with the rolling hash after it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntryResult {
+    /// The server has not reached the entry, or has passed it with a snapshot.
+    Unknown,
+    /// The server waits to apply it without the commands that fail.
+    Proposed([u8; 32]),
+    Applied([u8; 32]),
+}
+
+pub fn encode_question(index: u64) -> Bytes {
+    convert::write(&pb::EntryQuestion { index })
+}
+
+pub fn decode_question(bytes: Bytes) -> Result<u64, WireError> {
+    Ok(convert::read::<pb::EntryQuestion>(bytes)?.index)
+}
+
+impl EntryResult {
+    pub fn encode(self) -> Bytes {
+        let hash = match self {
+            Self::Unknown => Bytes::new(),
+            Self::Proposed(hash) | Self::Applied(hash) => convert::bytes(&hash),
+        };
+        convert::write(&pb::EntryAnswer { hash, applied: matches!(self, Self::Applied(_)) })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let pb::EntryAnswer { hash, applied } = convert::read(bytes)?;
+        let known = if applied { Self::Applied } else { Self::Proposed };
+        Ok(convert::fixed_or_none(&hash, "hash")?.map_or(Self::Unknown, known))
+    }
+}

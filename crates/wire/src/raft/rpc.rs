@@ -1,0 +1,307 @@
+//! Raft's requests and answers between servers.
+
+use super::entry::{Entry, Member, payload_from, payload_to};
+use crate::record::{LogId, Vote};
+use crate::{WireError, convert, pb};
+use bytes::Bytes;
+
+/// AppendEntries (Raft paper, figure 2); a heartbeat has no entries.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Append {
+    /// The leader's vote.
+    pub vote: Vote,
+    /// The entry before the first one.
+    pub prev: Option<LogId>,
+    pub entries: Vec<Entry>,
+    /// The last committed entry.
+    pub commit: Option<LogId>,
+}
+
+/// The answer to [`Append`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AppendAnswer {
+    /// All entries are stored durably.
+    Success,
+    /// The log matches up to this entry.
+    Partial(Option<LogId>),
+    /// `prev` is not in the log.
+    Conflict,
+    /// There is a newer leader or candidate.
+    HigherVote(Vote),
+}
+
+/// RequestVote, also for a pre-vote.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AskVote {
+    /// The candidate and its term.
+    pub vote: Vote,
+    /// The candidate's last entry.
+    pub last: Option<LogId>,
+    /// The leader told the candidate to start the election.
+    pub transfer: bool,
+}
+
+/// The answer to [`AskVote`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VoteAnswer {
+    /// The voter's current vote.
+    pub vote: Vote,
+    pub granted: bool,
+    /// The voter's last entry.
+    pub last: Option<LogId>,
+}
+
+/// Tells a follower to start an election at once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transfer {
+    /// The leader's vote.
+    pub from: Vote,
+    /// Raft ID of the next leader.
+    pub to: u64,
+    /// The next leader must have this entry.
+    pub last: Option<LogId>,
+}
+
+/// The answer to [`Transfer`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TransferAnswer {
+    /// The follower starts an election.
+    Ok,
+    /// The follower has a newer vote.
+    VoteChanged(Vote),
+    /// The follower's log ends earlier, with this entry.
+    LogBehind(Option<LogId>),
+}
+
+/// Items for the leader, each with its number of messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Forward {
+    pub items: Vec<(Bytes, u32)>,
+}
+
+/// The leader's answer to a server that asks to be admitted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AdmitAnswer {
+    /// The server is now a learner with this Raft ID.
+    Admitted(u64),
+    /// Ask the leader, which has this node ID.
+    Leader(u32),
+    /// Retry later. Holds the reason.
+    NotNow(String),
+}
+
+impl Append {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        let entry = |e: &Entry| pb::LogEntry {
+            id: Some(e.id.into()),
+            payload: Some(payload_to(&e.payload)),
+        };
+        convert::write(&pb::AppendRequest {
+            vote: Some(self.vote.into()),
+            prev: self.prev.map(Into::into),
+            entries: self.entries.iter().map(entry).collect(),
+            commit: self.commit.map(Into::into),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::AppendRequest = convert::read(bytes)?;
+        let entry = |e: pb::LogEntry| -> Result<Entry, WireError> {
+            let id = convert::need(e.id, "log id")?.into();
+            Ok(Entry { id, payload: payload_from(e.payload)? })
+        };
+        Ok(Self {
+            vote: convert::need(m.vote, "vote")?.into(),
+            prev: m.prev.map(Into::into),
+            entries: m.entries.into_iter().map(entry).collect::<Result<_, _>>()?,
+            commit: m.commit.map(Into::into),
+        })
+    }
+}
+
+impl AppendAnswer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        let (result, vote, matching) = match self {
+            Self::Success => (1, None, None),
+            Self::Partial(id) => (2, None, *id),
+            Self::Conflict => (3, None, None),
+            Self::HigherVote(vote) => (4, Some(*vote), None),
+        };
+        convert::write(&pb::AppendAnswer {
+            result,
+            vote: vote.map(Into::into),
+            matching: matching.map(Into::into),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::AppendAnswer = convert::read(bytes)?;
+        match m.result {
+            1 => Ok(Self::Success),
+            2 => Ok(Self::Partial(m.matching.map(Into::into))),
+            3 => Ok(Self::Conflict),
+            4 => Ok(Self::HigherVote(convert::need(m.vote, "vote")?.into())),
+            _ => Err(WireError::Unknown("answer to an append")),
+        }
+    }
+}
+
+impl AskVote {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::VoteRequest {
+            vote: Some(self.vote.into()),
+            last: self.last.map(Into::into),
+            transfer: self.transfer,
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::VoteRequest = convert::read(bytes)?;
+        Ok(Self {
+            vote: convert::need(m.vote, "vote")?.into(),
+            last: m.last.map(Into::into),
+            transfer: m.transfer,
+        })
+    }
+}
+
+impl VoteAnswer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::VoteAnswer {
+            vote: Some(self.vote.into()),
+            granted: self.granted,
+            last: self.last.map(Into::into),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::VoteAnswer = convert::read(bytes)?;
+        Ok(Self {
+            vote: convert::need(m.vote, "vote")?.into(),
+            granted: m.granted,
+            last: m.last.map(Into::into),
+        })
+    }
+}
+
+impl Transfer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::TransferLeader {
+            from: Some(self.from.into()),
+            to: self.to,
+            last: self.last.map(Into::into),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::TransferLeader = convert::read(bytes)?;
+        let from = convert::need(m.from, "vote")?.into();
+        Ok(Self { from, to: m.to, last: m.last.map(Into::into) })
+    }
+}
+
+impl TransferAnswer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&match self {
+            Self::Ok => pb::TransferAnswer { ok: true, vote: None, last: None },
+            Self::VoteChanged(vote) => {
+                pb::TransferAnswer { ok: false, vote: Some((*vote).into()), last: None }
+            }
+            Self::LogBehind(id) => {
+                pb::TransferAnswer { ok: false, vote: None, last: id.map(Into::into) }
+            }
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::TransferAnswer = convert::read(bytes)?;
+        Ok(match (m.ok, m.vote) {
+            (true, _) => Self::Ok,
+            (false, Some(vote)) => Self::VoteChanged(vote.into()),
+            (false, None) => Self::LogBehind(m.last.map(Into::into)),
+        })
+    }
+}
+
+impl Forward {
+    #[must_use]
+    pub fn encode(self) -> Bytes {
+        let (items, messages) = self.items.into_iter().unzip();
+        convert::write(&pb::Forward { items, messages })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::Forward = convert::read(bytes)?;
+        if m.items.len() != m.messages.len() {
+            return Err(WireError::Field("number of messages"));
+        }
+        Ok(Self { items: m.items.into_iter().zip(m.messages).collect() })
+    }
+}
+
+/// Encodes whether forwarded items were queued.
+#[must_use]
+pub fn encode_taken(taken: bool) -> Bytes {
+    convert::write(&pb::ForwardAnswer { taken })
+}
+
+pub fn decode_taken(bytes: Bytes) -> Result<bool, WireError> {
+    Ok(convert::read::<pb::ForwardAnswer>(bytes)?.taken)
+}
+
+/// Encodes the request for the index of a quorum read.
+#[must_use]
+pub fn encode_read_index() -> Bytes {
+    convert::write(&pb::ReadIndex {})
+}
+
+/// Encodes the index of a quorum read; `None` if there was no quorum or no leader.
+#[must_use]
+pub fn encode_read_answer(read: Option<u64>) -> Bytes {
+    convert::write(&pb::ReadIndexAnswer {
+        ok: read.is_some(),
+        read: read.map(|index| pb::LogId { term: 0, index }),
+    })
+}
+
+pub fn decode_read_answer(bytes: Bytes) -> Result<Option<u64>, WireError> {
+    let m: pb::ReadIndexAnswer = convert::read(bytes)?;
+    Ok(m.read.filter(|_| m.ok).map(|id| id.index))
+}
+
+/// Encodes a request to be admitted. The member's Raft ID does not matter.
+#[must_use]
+pub fn encode_admit(member: &Member) -> Bytes {
+    convert::write(&pb::AdmitRequest { node: Some(member.into()) })
+}
+
+pub fn decode_admit(bytes: Bytes) -> Result<Member, WireError> {
+    convert::need(convert::read::<pb::AdmitRequest>(bytes)?.node, "node")?.try_into()
+}
+
+impl AdmitAnswer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        let (raft_id, leader, error) = match self {
+            Self::Admitted(id) => (*id, 0, String::new()),
+            Self::Leader(node_id) => (0, *node_id, String::new()),
+            Self::NotNow(why) => (0, 0, why.clone()),
+        };
+        convert::write(&pb::AdmitAnswer { raft_id, leader, error })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::AdmitAnswer = convert::read(bytes)?;
+        Ok(match (m.raft_id, m.leader) {
+            (0, 0) => Self::NotNow(m.error),
+            (0, node_id) => Self::Leader(node_id),
+            (id, _) => Self::Admitted(id),
+        })
+    }
+}

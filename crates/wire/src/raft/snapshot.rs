@@ -1,0 +1,156 @@
+//! The messages of a snapshot transfer: the offer, what the receiver has, the pages and the end.
+
+use super::entry::Membership;
+use crate::record::{LogId, Row, Table, Vote};
+use crate::{WireError, convert, pb};
+use bytes::Bytes;
+
+/// A leader's offer of a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotOffer {
+    /// The leader's vote.
+    pub vote: Vote,
+    /// The last entry that the snapshot covers.
+    pub last: LogId,
+    /// The membership at that entry.
+    pub membership: Membership,
+    /// The entry with that membership.
+    pub membership_id: Option<LogId>,
+    /// The rolling hash at `last`.
+    pub hash: [u8; 32],
+}
+
+/// The answer to an offer: what the receiver already has.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SnapshotWanted {
+    /// The last index that it has applied; `None` if it has nothing.
+    pub above: Option<u64>,
+    /// The rolling hash at that index.
+    pub hash: [u8; 32],
+    /// Identifies this transfer; never 0.
+    pub session: u64,
+}
+
+/// A page of a snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SnapshotRows {
+    /// From [`SnapshotWanted`].
+    pub session: u64,
+    /// Page number, from 0 without gaps.
+    pub number: u64,
+    /// History and state.
+    pub rows: Vec<Row>,
+    /// In page 0: the receiver's history differs and must be deleted.
+    pub all: bool,
+    /// This is the last page: install the snapshot.
+    pub last: bool,
+}
+
+/// The answer to a page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SnapshotDone {
+    /// The receiver's vote, after the last page.
+    pub vote: Option<Vote>,
+    /// Why the transfer failed, if it did.
+    pub error: Option<String>,
+}
+
+impl SnapshotOffer {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::SnapshotOffer {
+            vote: Some(self.vote.into()),
+            last: Some(self.last.into()),
+            membership: Some((&self.membership).into()),
+            membership_id: self.membership_id.map(Into::into),
+            hash: convert::bytes(&self.hash),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::SnapshotOffer = convert::read(bytes)?;
+        Ok(Self {
+            vote: convert::need(m.vote, "vote")?.into(),
+            last: convert::need(m.last, "log id")?.into(),
+            membership: convert::need(m.membership, "membership")?.try_into()?,
+            membership_id: m.membership_id.map(Into::into),
+            hash: convert::fixed(&m.hash, "hash")?,
+        })
+    }
+}
+
+impl SnapshotWanted {
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        convert::write(&pb::SnapshotWanted {
+            all: self.above.is_none(),
+            above: self.above.unwrap_or_default(),
+            hash: convert::bytes(&self.hash),
+            session: self.session,
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::SnapshotWanted = convert::read(bytes)?;
+        Ok(Self {
+            above: (!m.all).then_some(m.above),
+            hash: convert::fixed(&m.hash, "hash")?,
+            session: m.session,
+        })
+    }
+}
+
+impl From<Row> for pb::Row {
+    fn from(row: Row) -> Self {
+        Self { table: row.table as u32, key: row.key, value: row.value }
+    }
+}
+
+impl TryFrom<pb::Row> for Row {
+    type Error = WireError;
+
+    fn try_from(row: pb::Row) -> Result<Self, WireError> {
+        let table = Table::from_number(row.table).ok_or(WireError::Unknown("table"))?;
+        Ok(Self { table, key: row.key, value: row.value })
+    }
+}
+
+impl SnapshotRows {
+    #[must_use]
+    pub fn encode(self) -> Bytes {
+        convert::write(&pb::SnapshotRows {
+            session: self.session,
+            rows: self.rows.into_iter().map(Into::into).collect(),
+            last: self.last,
+            number: self.number,
+            all: self.all,
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::SnapshotRows = convert::read(bytes)?;
+        Ok(Self {
+            session: m.session,
+            number: m.number,
+            rows: convert::all(m.rows)?,
+            all: m.all,
+            last: m.last,
+        })
+    }
+}
+
+impl SnapshotDone {
+    #[must_use]
+    pub fn encode(self) -> Bytes {
+        convert::write(&pb::SnapshotDone {
+            vote: self.vote.map(Into::into),
+            ok: self.error.is_none(),
+            error: self.error.unwrap_or_default(),
+        })
+    }
+
+    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
+        let m: pb::SnapshotDone = convert::read(bytes)?;
+        Ok(Self { vote: m.vote.map(Into::into), error: (!m.ok).then_some(m.error) })
+    }
+}

@@ -1,0 +1,394 @@
+//! Random commands, rows and checkpoints.
+
+use super::{
+    blob, body, cluster, conversation, device, list, number, refusal, rooms, runs, some, space,
+    target, text, user,
+};
+use crate::record::{Checkpoint, LogId};
+use rand::Rng;
+use rand::rngs::StdRng;
+use rustchat_chat::command::{
+    AccountCommand, AddDevice, AddRemoteUser, AddToken, Advance, Attach, ChangeUser, Command,
+    Erase, HookPost, Import, ObserveCluster, Register, RemoveDevice, Send, SessionRef, SetPassword,
+    TrustCluster, UserAction,
+};
+use rustchat_chat::ids::{ChangeId, LoginId};
+use rustchat_chat::link::{
+    ChainHash, Export, Exported, Imported, Link, Marks, Messages, RoomExportPosition, Stop, Trust,
+    UnseenRun,
+};
+use rustchat_chat::name::UserName;
+use rustchat_chat::write::{self, Invitation, Meta, Registration, SentIndex, Write};
+
+fn registration(rng: &mut StdRng) -> Registration {
+    [Registration::Open, Registration::Invite, Registration::Closed][rng.random_range(0..3)]
+}
+
+fn invitation(rng: &mut StdRng) -> Invitation {
+    Invitation { code_hash: rng.random(), expires_at_ms: rng.random(), used: rng.random() }
+}
+
+pub(super) fn session_ref(rng: &mut StdRng) -> SessionRef {
+    SessionRef { device: device(rng), epoch: rng.random() }
+}
+
+pub fn command(rng: &mut StdRng) -> Command {
+    let user = user(rng);
+    let device = device(rng);
+    let token_hash = rng.random();
+    let device_key = blob(rng, 20);
+    let session = LoginId(rng.random());
+    let after = rng.random();
+    let by = session_ref(rng);
+    let change = ChangeId(rng.random());
+    match rng.random_range(0..17) {
+        0 => Command::InitCluster { cluster: cluster(rng), name: text(rng) },
+        1 => {
+            let name = text(rng);
+            let password_hash = text(rng);
+            Command::Register(Register {
+                name,
+                password_hash,
+                device,
+                token_hash,
+                device_key,
+                session,
+                invite: some(rng, |rng| rng.random()),
+            })
+        }
+        2 => Command::AddDevice(AddDevice {
+            user,
+            device,
+            token_hash,
+            device_key,
+            session,
+            after,
+            passwords: rng.random(),
+        }),
+        3 => Command::Send(Send {
+            device,
+            epoch: rng.random(),
+            group: rng.random(),
+            first_number: rng.random(),
+            confirmed: rng.random(),
+            to: target(rng),
+            bodies: list(rng, 0, body),
+        }),
+        4 => Command::Marks(list(rng, 0, |rng| Advance {
+            user,
+            conversation: conversation(rng),
+            delivered: rng.random(),
+            read: rng.random(),
+        })),
+        5 => Command::SetFormat(rng.random()),
+        9 => Command::SetRegistration(registration(rng)),
+        10 => Command::Invite(invitation(rng)),
+        6 => Command::Attach(Attach { device, token_hash, session, after }),
+        7 => Command::RemoveDevice(RemoveDevice { user, device, by, change }),
+        8 => Command::SetPassword(SetPassword {
+            user,
+            by,
+            passwords: rng.random(),
+            password_hash: text(rng),
+            keep_devices: rng.random(),
+            change,
+        }),
+        11 => link_command(rng),
+        12 => Command::ChangeRoom(rooms::change(rng)),
+        13 => Command::Account(account_command(rng)),
+        14 => Command::Space(space::command(rng)),
+        15 => Command::Shards(space::shard_command(rng)),
+        _ => Command::Recover { generation: rng.random(), skip: rng.random() },
+    }
+}
+
+fn account_command(rng: &mut StdRng) -> AccountCommand {
+    let user = user(rng);
+    let device = device(rng);
+    let conversation = conversation(rng);
+    let version = rng.random();
+    let change = ChangeId(rng.random());
+    let token_hash = rng.random();
+    match rng.random_range(0..10) {
+        0 => AccountCommand::AddBot { name: text(rng), after: rng.random() },
+        1 => {
+            let messages = list(rng, 0, body).iter().filter_map(|body| body.refers_to).collect();
+            AccountCommand::Erase(Erase { user, version, change, device, conversation, messages })
+        }
+        2 => AccountCommand::RevokeInvitation(rng.random()),
+        3 => AccountCommand::AddToken(AddToken {
+            by: rooms::change(rng).by,
+            change,
+            user,
+            device,
+            token_hash,
+            label: text(rng),
+            no_replay: rng.random(),
+            hook: some(rng, self::conversation),
+        }),
+        4 => {
+            let (id, subject, key, window_ms) = rng.random();
+            let bodies = list(rng, 0, body);
+            let post = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
+            AccountCommand::HookPost(post)
+        }
+        5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, rng.random()))),
+        6 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random() },
+        _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: user_action(rng) }),
+    }
+}
+
+fn user_action(rng: &mut StdRng) -> UserAction {
+    match rng.random_range(0..7) {
+        0 => UserAction::Disable,
+        1 => UserAction::Enable,
+        2 => UserAction::Delete,
+        3 => UserAction::Rename(text(rng)),
+        4 => UserAction::ResetPassword { password_hash: text(rng), keep_devices: rng.random() },
+        5 => UserAction::Revoke(list(rng, 0, device)),
+        _ => UserAction::SetOperator(rng.random()),
+    }
+}
+
+fn link_command(rng: &mut StdRng) -> Command {
+    let cluster = cluster(rng);
+    match rng.random_range(0..11) {
+        0 => {
+            let name = text(rng);
+            let key = rng.random();
+            let address = text(rng);
+            Command::ObserveCluster(ObserveCluster { cluster, name, key, address })
+        }
+        1 => Command::Forget { cluster, heard_ms: rng.random() },
+        2 => Command::Trust(TrustCluster { cluster, key: rng.random(), alias: text(rng) }),
+        3 => Command::Distrust { cluster },
+        4 => Command::Resume { cluster },
+        5 => Command::StopLink { cluster, why: stop(rng) },
+        6 => Command::Rewind { cluster, generation: rng.random() },
+        7 => Command::AddRemoteUser(AddRemoteUser { cluster, user: user(rng), name: text(rng) }),
+        8 => Command::SetLinkFeatures { cluster, features: rng.random() },
+        9 => Command::AddFormerIds { cluster, former: list(rng, 0, self::cluster) },
+        _ => Command::Import(Import {
+            cluster,
+            generation: rng.random(),
+            first: rng.random(),
+            before: hash(rng),
+            items: list(rng, 0, export),
+        }),
+    }
+}
+
+fn stop(rng: &mut StdRng) -> Stop {
+    if rng.random() { Stop::OtherHistory } else { Stop::RolledBack }
+}
+
+fn hash(rng: &mut StdRng) -> ChainHash {
+    some(rng, |rng| rng.random()).unwrap_or_default()
+}
+
+fn stretch(rng: &mut StdRng) -> UnseenRun {
+    let first_seq = number(rng);
+    let first_number = number(rng);
+    UnseenRun { first_seq, count: rng.random_range(1..99), device: device(rng), first_number }
+}
+
+pub fn export(rng: &mut StdRng) -> Export {
+    let place = |rng: &mut StdRng| (device(rng), rng.random());
+    if rng.random_bool(0.3) {
+        let room = rooms::news(rng);
+        if rng.random_bool(0.1) {
+            return Export::DeletedInRoom { room, hash: rng.random() };
+        }
+        return Export::Room(room);
+    }
+    if rng.random() {
+        let delivered = some(rng, place);
+        let read = some(rng, place);
+        return Export::Marks(Marks { reader: user(rng), writer: user(rng), delivered, read });
+    }
+    let messages = Messages {
+        sender: user(rng),
+        name: text(rng),
+        to: user(rng),
+        origin: cluster(rng),
+        device: device(rng),
+        first_number: rng.random(),
+        at_ms: rng.random(),
+        bodies: list(rng, 0, body),
+    };
+    if rng.random_bool(0.2) {
+        return Export::Deleted { messages, hash: rng.random() };
+    }
+    Export::Messages(messages)
+}
+
+fn link(rng: &mut StdRng) -> Link {
+    let trusts = [
+        Trust::Seen,
+        Trust::Trusted,
+        Trust::Distrusted,
+        Trust::Stopped(Stop::OtherHistory),
+        Trust::Stopped(Stop::RolledBack),
+    ];
+    Link {
+        number: rng.random_range(1..64),
+        cluster: some(rng, cluster).unwrap_or_default(),
+        former: list(rng, 0, cluster),
+        name: text(rng),
+        alias: text(rng),
+        key: rng.random(),
+        address: text(rng),
+        heard_ms: rng.random(),
+        trust: trusts[rng.random_range(0..trusts.len())],
+        imported: Imported { generation: rng.random(), position: rng.random(), hash: hash(rng) },
+        exported: Exported { position: rng.random(), hash: hash(rng) },
+        turned_down: rng.random(),
+        refused: rng.random(),
+        undelivered_ms: rng.random(),
+        rows: rng.random(),
+        features: rng.random(),
+        room_news: RoomExportPosition { began_ms: rng.random(), position: rng.random() },
+    }
+}
+
+fn unplaced(rng: &mut StdRng) -> write::Unplaced {
+    write::Unplaced {
+        room: conversation(rng),
+        first_number: number(rng),
+        count: rng.random_range(1..99),
+        at_ms: number(rng),
+        refusal: some(rng, refusal),
+    }
+}
+
+fn meta(rng: &mut StdRng) -> Meta {
+    Meta {
+        cluster: some(rng, cluster).unwrap_or_default(),
+        name: text(rng),
+        generation: rng.random(),
+        format: rng.random(),
+        format_since_ms: rng.random(),
+        last_user: rng.random(),
+        last_conversation: rng.random(),
+        last_at_ms: rng.random(),
+        began_ms: rng.random(),
+        former: list(rng, 0, cluster),
+        registration: registration(rng),
+        invitations: list(rng, 0, invitation),
+        space: space::of_cluster(rng),
+    }
+}
+
+fn user_row(rng: &mut StdRng) -> write::User {
+    let account = |rng: &mut StdRng| write::Account {
+        status: write::UserStatus::ALL[rng.random_range(0..4)],
+        bot: rng.random(),
+        operator: rng.random(),
+        version: rng.random(),
+        read_times: list(rng, 0, |rng| (conversation(rng), rng.random())),
+    };
+    write::User {
+        id: user(rng),
+        name: UserName::exact("alice.b-2").unwrap(),
+        password_hash: text(rng),
+        registered_at_ms: rng.random(),
+        passwords: rng.random(),
+        account: some(rng, account).unwrap_or_default(),
+        space: space::of_user(rng),
+    }
+}
+
+fn device_row(rng: &mut StdRng) -> write::Device {
+    let post = |rng: &mut StdRng| {
+        let (id, subject, key, at_ms, until_ms) = rng.random();
+        write::RecentPost { id, subject, key, at_ms, until_ms }
+    };
+    let token = |rng: &mut StdRng| write::Token {
+        label: text(rng),
+        no_replay: rng.random(),
+        hook: some(rng, conversation),
+        posts: list(rng, 0, post),
+    };
+    write::Device {
+        id: device(rng),
+        user: user(rng),
+        token_hash: rng.random(),
+        key: blob(rng, 20),
+        added_at_ms: rng.random(),
+        epoch: rng.random(),
+        session: some(rng, |rng| LoginId(rng.random())).unwrap_or_default(),
+        seen_at_ms: rng.random(),
+        revoked: rng.random(),
+        replayed: rng.random(),
+        token: some(rng, token).map(Box::new),
+    }
+}
+
+pub fn write(rng: &mut StdRng) -> Write {
+    let user = user(rng);
+    let device = device(rng);
+    let conversation = conversation(rng);
+    match rng.random_range(0..13) {
+        0 => Write::Meta(meta(rng)),
+        1 => Write::User(user_row(rng)),
+        2 => Write::Device(device_row(rng)),
+        3 => Write::Conversation(write::Conversation {
+            id: conversation,
+            members: list(rng, 0, self::user),
+            last_seq: rng.random(),
+            last_at_ms: rng.random(),
+            trail: list(rng, 0, stretch),
+            space: space::of_history(rng),
+        }),
+        4 => {
+            let delivered = rng.random();
+            let read = rng.random();
+            Write::Mark(write::Mark { conversation, user, delivered, read })
+        }
+        5 => Write::Sent(write::Sent {
+            device,
+            group: rng.random(),
+            last_number: rng.random(),
+            refusals: list(rng, 0, |rng| (rng.random(), refusal(rng))),
+            unplaced: list(rng, 0, unplaced),
+            space: space::of_device(rng),
+        }),
+        7 => Write::Link(link(rng)),
+        9 => Write::Room(rooms::room(rng)),
+        10 => Write::RoomMember(rooms::room_member(rng)),
+        11 => Write::Shards(space::shard_map(rng)),
+        8 => Write::Exports {
+            link: rng.random_range(1..64),
+            first: number(rng),
+            before: hash(rng),
+            items: list(rng, 1, export),
+        },
+        6 => {
+            let first_seq = number(rng);
+            Write::History { conversation, runs: runs(rng, conversation, first_seq) }
+        }
+        _ => {
+            let first_number = number(rng);
+            Write::SentIndex(SentIndex {
+                device,
+                group: rng.random(),
+                first_number,
+                last_number: first_number + rng.random_range(0..512),
+                conversation,
+                first_seq: number(rng),
+                at_ms: rng.random(),
+            })
+        }
+    }
+}
+
+pub fn mark(rng: &mut StdRng) -> Checkpoint {
+    let id =
+        |rng: &mut StdRng| LogId { term: rng.random_range(0..3), index: rng.random_range(0..3) };
+    Checkpoint {
+        applied: some(rng, id),
+        hash: some(rng, |rng| rng.random()).unwrap_or_default(),
+        membership: blob(rng, 20),
+        membership_id: some(rng, id),
+    }
+}

@@ -1,0 +1,168 @@
+//! Random rooms: rows, commands and messages to clients.
+
+use super::log::session_ref;
+use super::{conversation, device, list, number, refusal, run, small, some, text, user};
+use crate::message::RoomInfo;
+use rand::Rng;
+use rand::rngs::StdRng;
+use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
+use rustchat_chat::ids::{ChangeId, UserId};
+use rustchat_chat::link::{RoomExport, RoomNews, SharedSettings, TurnedDown};
+use rustchat_chat::name::RoomName;
+use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
+
+pub(super) fn role(rng: &mut StdRng) -> RoomRole {
+    use RoomRole::{Banned, Invited, Member, Moderator, None, Owner};
+    [Banned, None, Invited, Member, Moderator, Owner][rng.random_range(0..6)]
+}
+
+fn notify(rng: &mut StdRng) -> Notify {
+    [Notify::All, Notify::Mentions, Notify::Nothing][rng.random_range(0..3)]
+}
+
+fn setting(rng: &mut StdRng) -> RoomSetting {
+    match rng.random_range(0..8) {
+        0 => RoomSetting::Name(text(rng)),
+        1 => RoomSetting::Topic(text(rng)),
+        2 => RoomSetting::Private(rng.random()),
+        3 => RoomSetting::Moderated(rng.random()),
+        4 => RoomSetting::SharedHistory(rng.random()),
+        5 => RoomSetting::Default(rng.random()),
+        6 => RoomSetting::OpenTopic(rng.random()),
+        _ => RoomSetting::Archived(rng.random()),
+    }
+}
+
+pub(super) fn action(rng: &mut StdRng) -> RoomAction {
+    match rng.random_range(0..6) {
+        0 => RoomAction::Create { name: text(rng), topic: text(rng), private: rng.random() },
+        1 => RoomAction::Set { setting: setting(rng), version: rng.random() },
+        // The default ID means the requesting user.
+        2 => {
+            let user: UserId = some(rng, user).unwrap_or_default();
+            RoomAction::SetRole { user, role: role(rng) }
+        }
+        3 => RoomAction::Remove { user: user(rng), reason: text(rng) },
+        4 => RoomAction::SetVoice { user: user(rng), on: rng.random() },
+        _ => RoomAction::SetNotify(notify(rng)),
+    }
+}
+
+pub(super) fn change(rng: &mut StdRng) -> ChangeRoom {
+    let by = some(rng, |rng| Requester::User { user: user(rng), by: session_ref(rng) });
+    ChangeRoom {
+        by: by.unwrap_or(Requester::Operator),
+        change: ChangeId(rng.random()),
+        room: conversation(rng),
+        action: action(rng),
+    }
+}
+
+pub(super) fn room(rng: &mut StdRng) -> Room {
+    Room {
+        id: conversation(rng),
+        name: some(rng, |_| RoomName::exact("4th-floor.b_2").unwrap()),
+        created_by: ChangeId(rng.random()),
+        creator: some(rng, user),
+        topic_seq: rng.random(),
+        former_names: list(rng, 0, |_| RoomName::exact("hr").unwrap()),
+        topic: text(rng),
+        private: rng.random(),
+        moderated: rng.random(),
+        default: rng.random(),
+        archived: rng.random(),
+        shared_from: some(rng, number),
+        version: rng.random(),
+        last_seq: rng.random(),
+        last_at_ms: rng.random(),
+        notes: rng.random(),
+        recent_notes: list(rng, 0, number),
+        all_mentions: list(rng, 0, number),
+        shared: list(rng, 0, number),
+        open_topic: rng.random(),
+        created_at_ms: rng.random(),
+        topic_set: some(rng, |rng| (user(rng), rng.random())),
+        space: super::space::of_history(rng),
+        original: some(rng, |rng| OriginalRoom {
+            link: number(rng),
+            id: conversation(rng),
+            members: rng.random(),
+        }),
+    }
+}
+
+pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
+    RoomMember {
+        voiced: rng.random(),
+        added_by: rng.random(),
+        is_unconfirmed: rng.random(),
+        room: conversation(rng),
+        user: user(rng),
+        role: role(rng),
+        notify: notify(rng),
+        since: rng.random(),
+        visible_from: rng.random(),
+        delivered: rng.random(),
+        read: rng.random(),
+        notes_read: rng.random(),
+        mentions: list(rng, 0, number).into(),
+        changes: some(rng, |rng| [0; 2].map(|_| ChangeId(rng.random()))).unwrap_or_default(),
+    }
+}
+
+/// An update of a room that two clusters share.
+pub(super) fn news(rng: &mut StdRng) -> RoomExport {
+    let user = user(rng);
+    let change = ChangeId(rng.random());
+    let news = match rng.random_range(0..7) {
+        0 => RoomNews::Settings(SharedSettings {
+            name: text(rng),
+            topic: text(rng),
+            moderated: rng.random(),
+            archived: rng.random(),
+            shared_history: rng.random(),
+            is_open: rng.random(),
+        }),
+        1 => RoomNews::Posted { run: run(rng), members: rng.random() },
+        2 => RoomNews::Role { user, role: role(rng), answers: change },
+        3 => RoomNews::Refused {
+            device: device(rng),
+            first_number: rng.random(),
+            count: rng.random(),
+            refusal: refusal(rng),
+        },
+        4 => RoomNews::Written(run(rng)),
+        5 => RoomNews::TurnedDown(TurnedDown {
+            to: user,
+            origin: super::cluster(rng),
+            device: device(rng),
+            first_number: rng.random(),
+            count: rng.random(),
+            refusal: refusal(rng),
+        }),
+        _ if rng.random() => RoomNews::Renamed { user, name: text(rng) },
+        _ => RoomNews::Moved { user, name: text(rng), joins: rng.random(), change },
+    };
+    RoomExport { began_ms: rng.random(), room: conversation(rng), news }
+}
+
+pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
+    RoomInfo {
+        topic: text(rng),
+        private: rng.random(),
+        moderated: rng.random(),
+        archived: rng.random(),
+        default: rng.random(),
+        shared_history: rng.random(),
+        members: small(rng),
+        version: rng.random(),
+        role: role(rng),
+        notify: notify(rng),
+        visible_from: rng.random(),
+        pushed_from: rng.random(),
+        read: rng.random(),
+        unread: rng.random(),
+        mentions: small(rng),
+        since: rng.random(),
+    }
+}

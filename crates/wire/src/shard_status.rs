@@ -1,0 +1,278 @@
+//! The placement of the history in a server's status, and the counts that follow from it.
+
+use super::convert::{all, each, slots};
+use super::status::Status;
+use super::{WireError, pb};
+use bytes::Bytes;
+use rustchat_chat::shards::{Slot, Slots};
+
+/// Which servers hold which slots, as one server sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ShardStatus {
+    /// This and `copies` are this server's settings, which the plan may not reflect yet.
+    pub capacity: u32,
+    pub copies: u32,
+    /// Number of plans so far.
+    pub version: u64,
+    /// The highest `copies` of all members, when the plan was made.
+    pub planned_copies: u32,
+    /// `planned_copies`, or fewer if fewer servers keep history.
+    pub needed_copies: u32,
+    /// In order of their Raft IDs. Empty: every server has the whole history.
+    pub servers: Vec<HolderView>,
+    /// Slots that have lost all their copies at some point.
+    pub incomplete: Slots,
+    /// History that this server has copied from others since it started.
+    pub copied_bytes: u64,
+    /// Node ID of the server for which this one keeps log entries that it would otherwise purge.
+    pub log_held_for: Option<u32>,
+}
+
+/// A server's part of the history. Sizes are estimates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct HolderView {
+    pub raft_id: u64,
+    pub node_id: u32,
+    pub capacity: u32,
+    /// The reporting server is connected to it.
+    pub is_up: bool,
+    /// It has been down for so long that others take over its slots, or it is up and has not caught
+    /// up.
+    pub is_away: bool,
+    /// It hands its slots over, to be removed.
+    pub is_leaving: bool,
+    pub held: Slots,
+    pub wanted: Slots,
+    pub held_bytes: u64,
+    pub wanted_bytes: u64,
+    /// Wanted, but not held yet.
+    pub missing_bytes: u64,
+    /// Held, but no longer wanted.
+    pub surplus_bytes: u64,
+}
+
+impl ShardStatus {
+    #[must_use]
+    pub const fn is_sharded(&self) -> bool {
+        !self.servers.is_empty()
+    }
+
+    /// The newest data directory of a server.
+    #[must_use]
+    pub fn server(&self, node_id: u32) -> Option<&HolderView> {
+        self.servers.iter().rfind(|server| server.node_id == node_id)
+    }
+
+    pub fn up(&self) -> impl Iterator<Item = &HolderView> {
+        self.servers.iter().filter(|server| server.is_up)
+    }
+
+    /// The servers whose copies count. A server that is up again but still marked as away lacks new
+    /// messages.
+    pub fn live(&self) -> impl Iterator<Item = &HolderView> {
+        self.up().filter(|server| !server.is_away)
+    }
+
+    /// The number of copies of each slot on servers that are up; nothing unless sharded.
+    fn live_copies(&self) -> impl Iterator<Item = (Slot, u32)> {
+        let count = |slot| self.live().map(|server| u32::from(server.held.contains(slot))).sum();
+        Slots::ALL.iter().filter(|_| self.is_sharded()).map(move |slot| (slot, count(slot)))
+    }
+
+    /// Copies of slots that are needed, and on no server that is up.
+    #[must_use]
+    pub fn missing_copies(&self) -> u32 {
+        let missing = self.live_copies().map(|(_, live)| self.needed_copies.saturating_sub(live));
+        missing.fold(0, u32::saturating_add)
+    }
+
+    /// Copies of slots that are dropped once the planned ones are complete.
+    #[must_use]
+    pub fn surplus_copies(&self) -> u32 {
+        self.up().map(|server| (server.held - server.wanted).len()).sum()
+    }
+
+    /// Slots whose holders are all down.
+    #[must_use]
+    pub fn unreachable(&self) -> Slots {
+        self.live_copies().filter(|(_, live)| *live == 0).map(|(slot, _)| slot).collect()
+    }
+
+    /// Slots that become unreachable if this server stops.
+    #[must_use]
+    pub fn last_copies(&self, node_id: u32) -> Slots {
+        let mut own = Slots::NONE;
+        let mut others = Slots::NONE;
+        for server in self.live() {
+            *if server.node_id == node_id { &mut own } else { &mut others } |= server.held;
+        }
+        own - others
+    }
+
+    #[must_use]
+    pub fn is_moving(&self) -> bool {
+        self.servers.iter().any(|server| server.held != server.wanted)
+    }
+
+    /// Planned copies of slots that are not made yet.
+    #[must_use]
+    pub fn slots_to_copy(&self) -> u32 {
+        self.servers.iter().map(|server| (server.wanted - server.held).len()).sum()
+    }
+
+    #[must_use]
+    pub fn bytes_to_copy(&self) -> u64 {
+        self.servers.iter().map(|server| server.missing_bytes).fold(0, u64::saturating_add)
+    }
+
+    /// The part of the planned copies that is in place, from 0 to 1.
+    #[must_use]
+    pub fn progress(&self) -> f64 {
+        let wanted: u32 = self.servers.iter().map(|server| server.wanted.len()).sum();
+        1.0 - f64::from(self.slots_to_copy()) / f64::from(wanted.max(1))
+    }
+}
+
+/// Whether the history is placed as the members and their settings require, judging by the statuses
+/// of all servers that are up.
+#[must_use]
+pub fn is_settled(statuses: &[&Status]) -> bool {
+    let all = || statuses.iter().filter_map(|status| Some((*status, status.shards.as_ref()?)));
+    let Some(copies) = all().map(|(_, shards)| shards.copies).max() else {
+        return !statuses.is_empty();
+    };
+    let version = all().map(|(_, shards)| shards.version).max();
+    all().all(|(status, shards)| {
+        let is_placed = if shards.is_sharded() {
+            let own = shards.up().find(|server| server.raft_id == status.raft_id);
+            // A server that is down may ask for more copies.
+            let is_any_down = shards.up().count() < shards.servers.len();
+            own.is_some_and(|own| own.capacity == shards.capacity)
+                && (shards.planned_copies == copies
+                    || shards.planned_copies > copies && is_any_down)
+                && is_plan_done(status, shards)
+        } else {
+            status.members.iter().any(|member| member.raft_id == status.raft_id)
+                && status.live == status.voters
+                && statuses.len().max(status.voters as usize) <= copies as usize
+                && shards.capacity > 0
+        };
+        let is_any_joining = status.members.iter().any(|member| !member.voter && !member.held);
+        is_placed && !is_any_joining && Some(shards.version) == version
+    })
+}
+
+/// Whether the plan is for the present members, and carried out.
+fn is_plan_done(status: &Status, shards: &ShardStatus) -> bool {
+    let is_planned = |raft_id| shards.servers.iter().any(|server| server.raft_id == raft_id);
+    let stays = |server: &HolderView| {
+        status.members.iter().any(|member| member.raft_id == server.raft_id)
+            && !server.is_leaving
+            && !(server.is_up && server.is_away)
+    };
+    status.members.iter().all(|member| !member.voter || is_planned(member.raft_id))
+        && shards.servers.iter().all(stays)
+        && !shards.is_moving()
+        && shards.missing_copies() == 0
+}
+
+impl From<&ShardStatus> for pb::ShardStatus {
+    fn from(s: &ShardStatus) -> Self {
+        Self {
+            capacity: s.capacity,
+            copies: s.copies,
+            version: s.version,
+            planned_copies: s.planned_copies,
+            needed_copies: s.needed_copies,
+            servers: each(&s.servers),
+            incomplete: Bytes::copy_from_slice(&s.incomplete.0),
+            copied_bytes: s.copied_bytes,
+            log_held_for: s.log_held_for,
+        }
+    }
+}
+
+impl TryFrom<pb::ShardStatus> for ShardStatus {
+    type Error = WireError;
+
+    fn try_from(s: pb::ShardStatus) -> Result<Self, WireError> {
+        Ok(Self {
+            capacity: s.capacity,
+            copies: s.copies,
+            version: s.version,
+            planned_copies: s.planned_copies,
+            needed_copies: s.needed_copies,
+            servers: all(s.servers)?,
+            incomplete: slots(&s.incomplete)?,
+            copied_bytes: s.copied_bytes,
+            log_held_for: s.log_held_for,
+        })
+    }
+}
+
+impl From<&HolderView> for pb::HolderView {
+    fn from(h: &HolderView) -> Self {
+        Self {
+            raft_id: h.raft_id,
+            node_id: h.node_id,
+            capacity: h.capacity,
+            is_up: h.is_up,
+            is_away: h.is_away,
+            is_leaving: h.is_leaving,
+            held: Bytes::copy_from_slice(&h.held.0),
+            wanted: Bytes::copy_from_slice(&h.wanted.0),
+            held_bytes: h.held_bytes,
+            wanted_bytes: h.wanted_bytes,
+            missing_bytes: h.missing_bytes,
+            surplus_bytes: h.surplus_bytes,
+        }
+    }
+}
+
+impl TryFrom<pb::HolderView> for HolderView {
+    type Error = WireError;
+
+    fn try_from(h: pb::HolderView) -> Result<Self, WireError> {
+        Ok(Self {
+            raft_id: h.raft_id,
+            node_id: h.node_id,
+            capacity: h.capacity,
+            is_up: h.is_up,
+            is_away: h.is_away,
+            is_leaving: h.is_leaving,
+            held: slots(&h.held)?,
+            wanted: slots(&h.wanted)?,
+            held_bytes: h.held_bytes,
+            wanted_bytes: h.wanted_bytes,
+            missing_bytes: h.missing_bytes,
+            surplus_bytes: h.surplus_bytes,
+        })
+    }
+}
+
+#[cfg(test)]
+impl ShardStatus {
+    /// A settled example: servers from 1 on, all up, each holding the listed quarters of the slots,
+    /// such as `"01"`. A slot has 1 MiB.
+    pub fn example(copies: u32, quarters: &[&str]) -> Self {
+        let server = |(node_id, quarters): (u32, &&str)| {
+            let is_held = |slot: &Slot| quarters.contains(char::from(b'0' + slot / 64));
+            let held: Slots = Slots::ALL.iter().filter(is_held).collect();
+            HolderView {
+                raft_id: node_id.into(),
+                node_id,
+                capacity: 1,
+                is_up: true,
+                held,
+                wanted: held,
+                held_bytes: u64::from(held.len()) << 20,
+                wanted_bytes: u64::from(held.len()) << 20,
+                ..HolderView::default()
+            }
+        };
+        let servers = (1..).zip(quarters).map(server).collect();
+        let planned_copies = copies;
+        let needed_copies = copies;
+        Self { capacity: 1, copies, planned_copies, needed_copies, servers, ..Self::default() }
+    }
+}

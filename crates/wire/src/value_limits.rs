@@ -1,0 +1,159 @@
+//! Counts the values in an encoded message before it is decoded, because an empty value costs two
+//! bytes to send and fifty times as much memory.
+
+use super::WireError;
+use bytes::Buf;
+use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
+
+/// Field numbers from the outermost message inwards, the maximum number of values there, and their
+/// name for errors.
+pub(super) type Bound = (&'static [u32], usize, &'static str);
+
+/// Checks that a message has no more values than each bound allows.
+pub(super) fn check(message: &[u8], bounds: &[Bound]) -> Result<(), WireError> {
+    match bounds.iter().find(|(path, most, _)| count(message, path) > *most) {
+        Some((_, _, name)) => Err(WireError::Field(name)),
+        None => Ok(()),
+    }
+}
+
+/// Counts the values at the end of a path, up to the first one that is unreadable, where decoding
+/// stops, too.
+fn count(mut bytes: &[u8], path: &[u32]) -> usize {
+    let Some((field, inner)) = path.split_first() else { return 1 };
+    let mut found = 0;
+    while bytes.has_remaining() {
+        let Ok((number, kind)) = decode_key(&mut bytes) else { break };
+        if kind != WireType::LengthDelimited {
+            if skip_field(kind, number, &mut bytes, DecodeContext::default()).is_err() {
+                break;
+            }
+            continue;
+        }
+        let length = decode_varint(&mut bytes).ok().and_then(|n| usize::try_from(n).ok());
+        let Some((value, rest)) = length.and_then(|n| bytes.split_at_checked(n)) else { break };
+        bytes = rest;
+        if number == *field {
+            found += count(value, inner);
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::message::ClientMsg;
+    use crate::{DESCRIPTORS, client, link, random};
+    use bytes::Bytes;
+    use prost::Message;
+    use prost::encoding::{encode_key, encode_varint};
+    use rustchat_chat::scripts::seeds;
+
+    /// The parts of `descriptor.proto` that say where lists are.
+    #[derive(Message)]
+    struct Files {
+        #[prost(message, repeated, tag = "1")]
+        files: Vec<File>,
+    }
+
+    #[derive(Message)]
+    struct File {
+        #[prost(message, repeated, tag = "4")]
+        types: Vec<Type>,
+    }
+
+    #[derive(Message)]
+    struct Type {
+        #[prost(string, tag = "1")]
+        name: String,
+        #[prost(message, repeated, tag = "2")]
+        fields: Vec<Field>,
+    }
+
+    #[derive(Message)]
+    struct Field {
+        #[prost(uint32, tag = "3")]
+        number: u32,
+        #[prost(uint32, tag = "4")]
+        label: u32,
+        #[prost(uint32, tag = "5")]
+        kind: u32,
+        #[prost(string, tag = "6")]
+        type_name: String,
+    }
+
+    /// The paths to all lists of strings, bytes and messages in a type of message.
+    fn lists(types: &[Type], name: &str) -> Vec<Vec<u32>> {
+        const REPEATED: u32 = 3;
+        const LENGTH_DELIMITED: [u32; 3] = [9, 11, 12];
+        let mut paths = Vec::new();
+        for field in types.iter().filter(|it| it.name == name).flat_map(|it| &it.fields) {
+            if field.label == REPEATED && LENGTH_DELIMITED.contains(&field.kind) {
+                paths.push(vec![field.number]);
+            }
+            let inner = lists(types, field.type_name.rsplit('.').next().unwrap());
+            paths.extend(inner.into_iter().map(|path| [vec![field.number], path].concat()));
+        }
+        paths
+    }
+
+    /// A message with `count` empty values at the end of a path.
+    fn filled(path: &[u32], count: usize) -> Vec<u8> {
+        let inner = if path.len() > 1 { filled(&path[1..], count) } else { Vec::new() };
+        let mut field = Vec::new();
+        encode_key(path[0], WireType::LengthDelimited, &mut field);
+        encode_varint(inner.len() as u64, &mut field);
+        field.extend(inner);
+        field.repeat(if path.len() > 1 { 1 } else { count })
+    }
+
+    #[test]
+    fn every_list_in_a_frame_from_outside_the_cluster_has_a_bound() {
+        type Decode = fn(Bytes) -> Option<WireError>;
+        let files = Files::decode(DESCRIPTORS).unwrap().files;
+        let types: Vec<_> = files.into_iter().flat_map(|file| file.types).collect();
+        let frames: [(&str, Decode); 4] = [
+            ("ClientFrame", |bytes| client::decode_client(bytes).err()),
+            ("ServerFrame", |bytes| client::decode_server(bytes).err()),
+            ("LinkAsk", |bytes| link::decode_ask(bytes).err()),
+            ("LinkAnswer", |bytes| link::decode_answer(bytes).err()),
+        ];
+        assert!(lists(&types, "ClientFrame").contains(&vec![6, 1, 5]));
+        let mut without_bound = Vec::new();
+        for (name, decode) in frames {
+            for path in lists(&types, name) {
+                let frame = Bytes::from(filled(&path, 40_000));
+                let size = frame.len() as u64;
+                if rustchat_testing::fuzz::most_held(|| drop(decode(frame))) > size {
+                    without_bound.push((name, path));
+                }
+            }
+        }
+        assert!(without_bound.is_empty(), "{without_bound:?}");
+    }
+
+    #[test]
+    fn counts_match_the_contents() {
+        seeds(500, |rng| {
+            let message = random::client_msg(rng);
+            let bytes = client::encode_client(&message);
+            let (runs, bodies) = match &message {
+                ClientMsg::Send { runs, .. } => {
+                    (runs.len(), runs.iter().map(|run| run.bodies.len()).sum())
+                }
+                _ => (0, 0),
+            };
+            assert_eq!((count(&bytes, &[6, 1]), count(&bytes, &[6, 1, 5])), (runs, bodies));
+        });
+    }
+
+    #[test]
+    fn malformed_bytes_end_the_count() {
+        let two = [0x0a, 0, 0x0a, 0];
+        assert_eq!(count(&two, &[1]), 2);
+        assert_eq!(count(&[&two[..], &[0x0a, 9, 1]].concat(), &[1]), 2);
+        assert_eq!(check(&two, &[(&[1], 1, "values")]), Err(WireError::Field("values")));
+        assert_eq!(check(&two, &[(&[1], 2, "values"), (&[2], 0, "others")]), Ok(()));
+    }
+}

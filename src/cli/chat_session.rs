@@ -1,0 +1,432 @@
+//! Shared by the commands for chat users: logging in, receiving events and printing messages.
+
+use super::args::{ChatArgs, ConnectArgs};
+use super::chat;
+use super::connect::{ask_password, ask_which, client_config};
+use super::outcome::{Failure, Kind};
+use super::output::file;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::message::Run;
+use rustchat_chat::name::{FullName, RoomName};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::{printable, printable_json};
+pub(super) use rustchat_chat::time::rfc3339;
+use rustchat_chat::write::Kind as ConversationKind;
+use rustchat_client::{
+    Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, StartOptions,
+};
+use rustchat_report::message_object::MessageObject;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{self, Write};
+use std::time::Duration;
+use tokio::sync::mpsc::Receiver;
+
+/// Retry interval while something needed is not available, such as the user's own cluster.
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// A logged-in client, and the conversations it has seen.
+pub(super) struct ScriptClient {
+    pub client: Client,
+    pub me: UserId,
+    pub name: String,
+    /// Own messages up to this number were sent by earlier processes.
+    pub earlier: u64,
+    events: Receiver<ClientEvent>,
+    /// Whether all events in `first` were returned.
+    live: bool,
+    /// Events received before the login was complete.
+    first: VecDeque<ClientEvent>,
+    conversations: BTreeMap<ConversationId, ConversationInfo>,
+    last_warning: Option<String>,
+    /// The server's warnings that were printed. Each is printed once.
+    warned: BTreeSet<String>,
+}
+
+impl Drop for ScriptClient {
+    /// A command may end on the outcome of its last message before it has read that event.
+    fn drop(&mut self) {
+        self.print_warnings();
+    }
+}
+
+impl ScriptClient {
+    /// Connects and logs in, without a time limit. Asks for a password if one is needed.
+    pub(super) async fn start(args: &ChatArgs) -> Result<Self, Failure> {
+        Self::start_client(args, &mut None).await
+    }
+
+    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since
+    /// it accepts messages already.
+    pub(super) async fn start_client(
+        args: &ChatArgs,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
+        Self::start_as(&args.connect, &options(args), started).await
+    }
+
+    /// Like [`ScriptClient::start_client`], for other commands than `chat`.
+    pub(super) async fn start_as(
+        connect: &ConnectArgs,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
+        let own = connect.clone();
+        // Resolving a server's name may block for long and cannot be cancelled.
+        let config = tokio::task::spawn_blocking(move || client_config(&own));
+        let mut config = config.await.map_err(io::Error::other)??;
+        ask_which(&mut config).await?;
+        loop {
+            match Self::log_in(config.clone(), options, started).await {
+                Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
+                    chat::print_line(&chat::why_a_password(&config));
+                    ask_password(connect, &mut config.account).await?;
+                }
+                Err(ClientError::Refused(Refusal::NameTaken)) => {
+                    let name = &config.account.name;
+                    super::first_login::check_reserved(name)?;
+                    let text = format!(
+                        "the name {name} is taken: it is registered already, with another password"
+                    );
+                    return Err(Failure::text(Kind::Auth, text));
+                }
+                other => return Ok(other?),
+            }
+        }
+    }
+
+    async fn log_in(
+        config: ClientConfig,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, ClientError> {
+        let name = config.account.name.clone();
+        let (client, mut events) = Client::start_with(config, options)?;
+        *started = Some(client.clone());
+        // Call this before the first message arrives: messages that are not printed must not count
+        // as delivered.
+        client.mark_by_hand();
+        let mut first = VecDeque::new();
+        let mut last_warning = None;
+        while let Some(event) = events.recv().await {
+            match &event {
+                ClientEvent::Connection(ready @ Connection::Ready { user, .. }) => {
+                    warn_connection(ready, &mut last_warning);
+                    let me = *user;
+                    let conversations = BTreeMap::new();
+                    // Read this after the login only: messages get new numbers if the cluster was
+                    // restored.
+                    let earlier = client.last_number();
+                    return Ok(Self {
+                        client,
+                        me,
+                        name,
+                        earlier,
+                        events,
+                        live: false,
+                        first,
+                        conversations,
+                        last_warning,
+                        warned: BTreeSet::new(),
+                    });
+                }
+                ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
+                ClientEvent::Connection(connection) => {
+                    warn_connection(connection, &mut last_warning)
+                }
+                ClientEvent::Restored { backup, .. } => {
+                    warn_restored(*backup);
+                    first.push_back(event);
+                }
+                _ => first.push_back(event),
+            }
+        }
+        Err(ClientError::Closed)
+    }
+
+    /// Returns the next event. Remembers conversations, and reports connection problems on standard
+    /// error.
+    pub(super) async fn next(&mut self) -> Result<ClientEvent, Failure> {
+        let event = match self.first.pop_front() {
+            Some(event) => event,
+            None => {
+                self.live = true;
+                self.events.recv().await.ok_or(ClientError::Closed)?
+            }
+        };
+        self.note(&event)?;
+        Ok(event)
+    }
+
+    /// Returns the next event if one is available.
+    pub(super) fn try_next(&mut self) -> Result<Option<ClientEvent>, Failure> {
+        let event = self.first.pop_front();
+        self.live |= event.is_none();
+        let event = event.or_else(|| self.events.try_recv().ok());
+        if let Some(event) = &event {
+            self.note(event)?;
+        }
+        Ok(event)
+    }
+
+    fn note(&mut self, event: &ClientEvent) -> Result<(), Failure> {
+        match event {
+            ClientEvent::Conversation(info) => {
+                self.conversations.insert(info.id, info.clone());
+            }
+            ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
+            ClientEvent::Connection(connection) => {
+                warn_connection(connection, &mut self.last_warning)
+            }
+            ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
+            ClientEvent::Committed { .. } => self.print_warnings(),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn print_warnings(&mut self) {
+        for text in self.client.take_warnings() {
+            if self.warned.insert(text.clone()) {
+                chat::print_line(&format!("warning: {text}"));
+            }
+        }
+    }
+
+    /// The name of a run's sender; empty if an administrator changed the room.
+    #[must_use]
+    pub(super) fn sender(&self, run: &Run) -> String {
+        let info = self.conversations.get(&run.conversation);
+        let member = info.and_then(|info| info.members.iter().find(|m| m.user == run.sender));
+        match member {
+            _ if !run.sender_name.is_empty() => run.sender_name.clone(),
+            Some(member) => member.name.clone(),
+            None if run.sender == self.me => self.name.clone(),
+            None if self.room(run.conversation).is_some() => String::new(),
+            None => run.sender.to_string(),
+        }
+    }
+
+    /// The recipient of messages from `sender`: the other user, or the room.
+    #[must_use]
+    pub(super) fn addressee(&self, id: ConversationId, sender: UserId) -> String {
+        let Some(info) = self.conversations.get(&id) else { return id.to_string() };
+        if let Some(room) = room_name(info) {
+            return room;
+        }
+        let other = info.members.iter().find(|m| m.user != sender).or(info.members.first());
+        other.map_or_else(|| id.to_string(), |m| m.name.clone())
+    }
+
+    /// The name of a room, as `#ops`; `None` for a direct conversation.
+    #[must_use]
+    pub(super) fn room(&self, id: ConversationId) -> Option<String> {
+        self.conversations.get(&id).and_then(room_name)
+    }
+
+    /// Whether this is the room of this name, or the direct conversation with the user.
+    #[must_use]
+    pub(super) fn is_named(&self, info: &ConversationInfo, name: &str) -> bool {
+        self.addressee(info.id, self.me) == name
+    }
+}
+
+fn room_name(info: &ConversationInfo) -> Option<String> {
+    (info.kind == ConversationKind::Room).then(|| format!("#{}", info.title))
+}
+
+/// Finds a room and joins it, unless the user is in it. Retries until a server answers and the
+/// cluster supports rooms.
+pub(super) async fn join(client: &Client, room: &str) -> Result<ConversationId, Failure> {
+    let mut warned = false;
+    loop {
+        match client.join_room(room).await {
+            Err(ClientError::Timeout) => {}
+            Err(ClientError::Refused(why @ Refusal::NotUpgraded)) => {
+                if !std::mem::replace(&mut warned, true) {
+                    chat::print_line(&format!("{room}: {why}; trying again"));
+                }
+                tokio::time::sleep(RETRY_DELAY).await;
+            }
+            Err(ClientError::Refused(Refusal::NoSuchConversation)) => {
+                return Err(Failure::usage(format!("there is no room {room}")));
+            }
+            joined => return Ok(joined?),
+        }
+    }
+}
+
+/// Start with unread messages, or with `--all` where the same command last stopped.
+fn options(args: &ChatArgs) -> StartOptions {
+    let options = StartOptions::new();
+    if !args.all {
+        return options;
+    }
+    // Each conversation and each output file has a position of its own.
+    let with = args.tail.as_ref().and_then(Option::as_deref).unwrap_or_default();
+    let file = file().map(|file| file.display().to_string()).unwrap_or_default();
+    options.own_position(format!("tail {with} {file}"))
+}
+
+/// Reports a connection problem on standard error, once until the client is connected again.
+fn warn_connection(connection: &Connection, last_warning: &mut Option<String>) {
+    match connection {
+        Connection::Ready { cluster, via, .. } => {
+            *last_warning = None;
+            if let Some(via) = via {
+                let home = printable(cluster);
+                let by = printable(&via.cluster);
+                let node_id = via.seat;
+                // Ignored: if standard error is closed, there is nowhere left to report to.
+                drop(writeln!(io::stderr().lock(), "rustchat: {home} via {by} n{node_id}"));
+            }
+        }
+        Connection::Away { home, via, .. } if last_warning.is_none() => {
+            let home = printable(home);
+            let via = printable(via);
+            let text = format!(
+                "rustchat: {home} cannot be reached through {via}; unsent messages wait here until it \
+                 answers"
+            );
+            drop(writeln!(io::stderr().lock(), "{text}"));
+            *last_warning = Some(text);
+        }
+        Connection::Waiting { why, .. } if last_warning.is_none() => {
+            let text = format!("rustchat: {}; trying again", printable(why));
+            drop(writeln!(io::stderr().lock(), "{text}"));
+            *last_warning = Some(text);
+        }
+        _ => {}
+    }
+}
+
+/// Reports that the cluster was restored to an earlier state.
+fn warn_restored(backup: bool) {
+    let how =
+        if backup { "restored from a backup" } else { "recovered from the data of one server" };
+    let text = format!(
+        "rustchat: the cluster was {how}: messages that were sent since then may be lost; unread \
+         ones are printed again"
+    );
+    // Ignored: if standard error is closed, there is nowhere left to report to.
+    drop(writeln!(io::stderr().lock(), "{text}"));
+}
+
+/// Parses the name of a user or room given in an option, as `eve`, `@eve`, `eve@east` or `#ops`.
+pub(super) fn full_name(option: &str, name: &str) -> Result<String, Failure> {
+    let folded = if name.starts_with('#') {
+        RoomName::fold(name).map(|room| room.to_string())
+    } else {
+        FullName::fold(name.strip_prefix('@').unwrap_or(name)).map(|user| user.to_string())
+    };
+    folded.map_err(|why| Failure::usage(format!("{option} {name:?}: {why}")))
+}
+
+/// Resolves after `within`; never if it is `None`.
+pub(super) async fn time_is_up(within: Option<Duration>) -> Duration {
+    match within {
+        None => std::future::pending().await,
+        Some(time) => {
+            tokio::time::sleep(time).await;
+            time
+        }
+    }
+}
+
+/// Prints a message as one line of JSON.
+pub(super) fn print_json(out: &mut impl Write, message: &MessageObject<'_>) -> io::Result<()> {
+    writeln!(out, "{}", printable_json(&serde_json::to_string(message)?))
+}
+
+/// Prints a message for people, on one line, with the date unless that is today.
+pub(super) fn print_line(
+    out: &mut impl Write,
+    at_ms: u64,
+    message: &MessageObject<'_>,
+) -> io::Result<()> {
+    let ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
+    let time = jiff::Timestamp::from_millisecond(ms).unwrap_or_default();
+    let time = time.to_zoned(jiff::tz::TimeZone::system());
+    let today = time.date() == jiff::Zoned::now().date();
+    let time = time.strftime(if today { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" });
+    let from = printable(message.from);
+    let to = printable(message.to);
+    let text = printable(message.text.unwrap_or("(not a text)"));
+    writeln!(out, "{time} {from} → {to}: {text}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::note::Note;
+    use rustchat_report::message_object::note_of;
+
+    fn message(text: Option<&str>) -> MessageObject<'_> {
+        let id = "1-2-0-3".to_owned();
+        let conversation = "a".to_owned();
+        let at = rfc3339(1_700_000_000_123);
+        let from = "alice";
+        let to = "bob";
+        let seq = 4;
+        MessageObject { at, conversation, from, id, seq, text, to, ..MessageObject::default() }
+    }
+
+    #[test]
+    fn only_lines_of_rooms_have_the_keys_of_rooms() {
+        let note = Note::Topic("the \"disk\"".to_owned()).body();
+        let note = note_of(&note);
+        let room = Some("#ops");
+        let mut out = Vec::new();
+        print_json(&mut out, &MessageObject { note, room, to: "#ops", ..message(None) }).unwrap();
+        print_json(&mut out, &message(Some("hello"))).unwrap();
+        let out = String::from_utf8(out).unwrap();
+        let (first, second) = out.split_once('\n').unwrap();
+        let part = r##""note":"topic the \"disk\"","room":"#ops","seq":4,"text":null,"to":"#ops""##;
+        assert!(first.contains(part), "{first}");
+        assert!(!second.contains("room") && !second.contains("note"), "{second}");
+    }
+
+    #[test]
+    fn options_name_users_and_rooms() {
+        let name = |name: &str| full_name("--send", name).ok();
+        assert_eq!(name("@Eve@East").as_deref(), Some("eve@east"));
+        assert_eq!(name("#Ops").as_deref(), Some("#ops"));
+        assert_eq!(name("#2026-q1").as_deref(), Some("#2026-q1"));
+        for bad in ["", "#", "##ops", "#o ps", "2026", "@"] {
+            assert_eq!(name(bad), None, "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn one_line_with_sorted_keys() {
+        let mut out = Vec::new();
+        print_json(&mut out, &message(Some("a\n\u{1b}[31m"))).unwrap();
+        assert_eq!(
+            String::from_utf8(out).unwrap(),
+            "{\"at\":\"2023-11-14T22:13:20.123Z\",\"conversation\":\"a\",\"from\":\"alice\",\
+             \"id\":\"1-2-0-3\",\"seq\":4,\"text\":\"a\\n\\u001b[31m\",\"to\":\"bob\"}\n"
+        );
+    }
+
+    #[test]
+    fn json_cannot_act_on_a_terminal_either() {
+        let text = "\u{9b}2J\u{202e}ü\u{e0041}";
+        let mut out = Vec::new();
+        print_json(&mut out, &message(Some(text))).unwrap();
+        let out = String::from_utf8(out).unwrap();
+        assert!(out.contains("\"\\u009b2J\\u202eü\\udb40\\udc41\""), "{out}");
+        let back: serde_json::Value = serde_json::from_str(&out).unwrap();
+        assert_eq!(back["text"], text);
+    }
+
+    #[test]
+    fn text_output_cannot_control_the_terminal() {
+        let mut out = Vec::new();
+        print_line(&mut out, 0, &message(Some("a\n\u{1b}[31m\u{9b}2J"))).unwrap();
+        let out = String::from_utf8(out).unwrap();
+        assert!(out.ends_with("alice → bob: a␊␛[31m\u{fffd}2J\n"), "{out:?}");
+        assert!(out.starts_with("1970-01-01 ") || out.starts_with("1969-12-31 "), "{out:?}");
+        let mut out = Vec::new();
+        print_line(&mut out, rustchat_os::clock::now_ms(), &message(Some("now"))).unwrap();
+        assert_eq!(out.iter().position(|byte| *byte == b' '), Some("12:34:56".len()));
+    }
+}

@@ -1,0 +1,103 @@
+//! Parsers for files that a person or a failing disk may have changed.
+
+use crate::config;
+use bytes::Bytes;
+use rand::Rng;
+use rand::rngs::StdRng;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::message::Body;
+use rustchat_client::device::Device;
+use rustchat_report::NodeReport;
+use rustchat_report::judge::Verdict;
+use rustchat_testing::fuzz::{bytes, fuzz};
+use rustchat_tui::dash::record::{self, Round};
+use rustchat_wire::message::ServerMsg;
+use rustchat_wire::random;
+use std::fs;
+use std::path::Path;
+
+const CONF: &str = include_str!("../nodes.conf");
+
+#[test]
+fn nodes_conf() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("nodes.conf");
+    fuzz("fuzz::files::nodes_conf", |rng| {
+        let bytes = bytes(rng, |_| CONF.into());
+        fs::write(&file, &bytes).unwrap();
+        match config::read_with_all_errors(&file) {
+            Ok(nodes) => assert!((1..=rustchat_chat::limits::NODES).contains(&nodes.nodes.len())),
+            Err(wrong) => assert!(!wrong.is_empty(), "refused without a reason"),
+        }
+        let lines = bytes.iter().filter(|byte| **byte == b'\n').count() + 1;
+        let line = config::nodes_line(&file, Some(rng.random_range(0..5)), "host");
+        assert!(line.is_none_or(|line| (1..=lines).contains(&line)), "no such line: {line:?}");
+    });
+}
+
+fn round(rng: &mut StdRng) -> Round {
+    let statement = loop {
+        if let ServerMsg::Status(status) = random::server_msg(rng) {
+            break status;
+        }
+    };
+    let row = NodeReport {
+        addr: "127.0.0.1:7101".to_owned(),
+        status: Some(statement),
+        ..NodeReport::default()
+    };
+    Round { at_ms: rng.random(), rows: vec![row] }
+}
+
+#[test]
+fn recordings() {
+    fuzz("fuzz::files::recordings", |rng| {
+        let valid = |rng: &mut StdRng| Bytes::from(record::write(&round(rng), Verdict::Healthy));
+        let bytes = bytes(rng, valid);
+        let text = String::from_utf8_lossy(&bytes);
+        if let Ok(rounds) = record::read_all(&text) {
+            for round in rounds {
+                let again = record::read(&record::write(&round, Verdict::Healthy));
+                assert_eq!(again.as_ref(), Ok(&round), "it does not come back");
+            }
+        }
+    });
+}
+
+/// Creates a device that has unsent messages.
+fn device(state: &Path) {
+    let (mut device, mut outbox) = Device::take(state, "alice", None).unwrap();
+    device.bind(ClusterId([7; 16]), 3, "west").unwrap();
+    device.set_token(Some(Bytes::from_static(&[9; 32]))).unwrap();
+    device.save_have([(ConversationId(4), 5)].into()).unwrap();
+    let bodies = ["one", "two", "three"].map(Body::text);
+    outbox.append(Target::Conversation(ConversationId(4)), bodies.into()).unwrap();
+}
+
+/// Whatever a device's files hold, the next process can use the device or gets an error, and finds
+/// no messages that were never written.
+#[test]
+fn a_devices_files() {
+    let home = tempfile::tempdir().unwrap();
+    device(home.path());
+    let files = home.path().join("alice/devices/1");
+    let names: Vec<_> = fs::read_dir(&files)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .filter(|path| path.is_file() && !path.ends_with("lock"))
+        .map(|path| (path.clone(), Bytes::from(fs::read(&path).unwrap())))
+        .collect();
+    assert!(names.len() >= 4, "{names:?}");
+    fuzz("fuzz::files::a_devices_files", |rng| {
+        for (path, whole) in &names {
+            let damaged = rng.random_bool(0.5);
+            let bytes = if damaged { bytes(rng, |_| whole.clone()) } else { whole.clone() };
+            fs::write(path, bytes).unwrap();
+        }
+        // An error is fine: it tells the user what is wrong.
+        if let Ok((_, outbox)) = Device::take(home.path(), "alice", None) {
+            assert!(outbox.pending() <= 3, "messages from nowhere");
+        }
+    });
+}

@@ -1,0 +1,60 @@
+//! The targets of log lines. `tracing` names a line after its module, such as `rustchat_raft::node`.
+//! People's filters and log queries name it `rustchat::raft::node`, whichever crate it is in.
+
+use std::borrow::Cow;
+
+/// Modules, and their targets in the log. A module that logs and is moved or renamed gets a row.
+/// The longest match decides.
+const TARGETS: &[(&str, &str)] = &[
+    ("rustchat_bench", "rustchat::bench"),
+    ("rustchat_client", "rustchat::client"),
+    ("rustchat_federation", "rustchat::federation"),
+    ("rustchat_net::discovery", "rustchat::discovery"),
+    ("rustchat_net::dns", "rustchat::raft::peers::resolver"),
+    ("rustchat_os::priority", "rustchat::priority"),
+    ("rustchat_raft", "rustchat::raft"),
+    ("rustchat_raft::leader_transfer", "rustchat::raft::conditions"),
+    ("rustchat_server", "rustchat::server"),
+    ("rustchat_server::client_port", "rustchat::server::session::task"),
+    ("rustchat_server::retention", "rustchat::server::space"),
+    ("rustchat_store", "rustchat::store"),
+    ("rustchat_store_mongo", "rustchat::store::mongo"),
+];
+
+/// The target of the lines that this module logs.
+pub(super) fn target_of(module: &str) -> Cow<'_, str> {
+    let matches = TARGETS.iter().filter_map(|(prefix, target)| {
+        let rest = module.strip_prefix(prefix)?;
+        (rest.is_empty() || rest.starts_with("::")).then_some((target, rest))
+    });
+    match matches.min_by_key(|(_, rest)| rest.len()) {
+        Some((target, rest)) => format!("{target}{rest}").into(),
+        None => module.into(),
+    }
+}
+
+/// Adds to filters for targets, such as `warn,rustchat::raft=debug`, those for their modules.
+pub(super) fn with_modules(filters: &str) -> String {
+    let mut directives: Vec<(&str, &str)> = filters
+        .split(',')
+        .map(str::trim)
+        .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
+        .filter(|(target, _)| target.starts_with("rustchat"))
+        .collect();
+    // Of two directives for one module the later one counts, which must be the more specific one.
+    directives.sort_by_key(|(target, _)| target.len());
+    let mut all = filters.to_owned();
+    for (filtered, rest) in directives {
+        for (module, target) in TARGETS {
+            if target.starts_with(filtered) {
+                all += &format!(",{module}{rest}");
+            } else if let Some(below) = filtered.strip_prefix(target) {
+                all += &format!(",{module}{below}{rest}");
+            }
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests;
